@@ -6,10 +6,9 @@
 use std::hint::black_box;
 
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
-use harness::options::RunOptions;
 use plan::Plan;
 use scenario::Scenario;
-use sim::run_plan;
+use sim::RunRequest;
 use trace::Mode;
 
 /// Builds a plan with the highest load that the simulated cluster sustains. `batch.size` fits 10 records of 100 bytes.
@@ -58,15 +57,15 @@ fn pipeline(criterion: &mut Criterion) {
     for producers in [1, 8] {
         let plan = plan(producers);
         for (name, mode) in [("untraced", Mode::None), ("full-trace", Mode::Full)] {
-            let options = RunOptions { trace: mode, ..RunOptions::default() };
-            let record = run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}")).record;
+            let request = || RunRequest { trace: mode, ..RunRequest::default() };
+            let record = sim::run(&plan, request()).unwrap_or_else(|error| panic!("{error}")).record;
             eprintln!(
                 "{producers} producers, {name}: {} records acknowledged, {} events, {}",
                 record.records.acked, record.events, record.reason
             );
             group.throughput(Throughput::Elements(record.records.acked));
             group.bench_function(format!("{producers}-producers/{name}"), |bencher| {
-                bencher.iter(|| black_box(run_plan(&plan, &options)));
+                bencher.iter(|| black_box(sim::run(&plan, request())));
             });
         }
     }

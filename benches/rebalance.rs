@@ -11,11 +11,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
-use harness::options::RunOptions;
 use outcome::Verdict;
 use plan::Plan;
 use scenario::Scenario;
-use sim::run_plan;
+use sim::RunRequest;
 use trace::{Event, EventKind, GroupState, Mode, Name, Partition};
 
 const PARTITIONS: usize = 1_000;
@@ -159,9 +158,9 @@ impl Cost {
 
 /// Runs one seed. Returns the cost, the number of events, and the wall time in seconds.
 fn measure(strategy: &str, seed: u64) -> (Cost, u64, f64) {
-    let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
+    let request = RunRequest { trace: Mode::Full, ..RunRequest::default() };
     let (plan, began) = (plan(strategy, seed), Instant::now());
-    let outcome = run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}"));
+    let outcome = sim::run(&plan, request).unwrap_or_else(|error| panic!("{error}"));
     let wall = began.elapsed().as_secs_f64();
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{strategy}, seed {seed}: {}", outcome.record.reason);
     (Cost::of(&outcome.events), outcome.record.events, wall)

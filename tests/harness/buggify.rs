@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use ::plan::{BUGGIFY, Buggify, Options, Value};
-use harness::options::RunOptions;
 use outcome::Verdict;
+use sim::RunRequest;
 use trace::{EventKind, Name, Phase};
 
 use crate::support::{plan, run_traced};
@@ -53,7 +53,7 @@ fn assert_all_family_marks_fire(runs: &[(&str, &[&str])]) {
         let mut plan = plan(&format!("search/{name}"), 1, None, &Options { set, ..Options::default() });
         let marks = plan.system.catalogue().buggify.iter().filter(|mark| has_family(mark));
         plan.buggify = marks.map(|mark| mark.name.to_owned()).collect();
-        let record = sim::run_plan(&plan, &RunOptions::default()).unwrap_or_else(|error| panic!("{error}")).record;
+        let record = sim::run(&plan, RunRequest::default()).unwrap_or_else(|error| panic!("{error}")).record;
         assert_eq!(record.verdict, Verdict::Pass, "{name}: {}", record.reason);
         unfired.get_or_insert(plan.buggify).retain(|mark| !record.marks.contains_key(mark));
     }

@@ -1,9 +1,8 @@
 //! Runs machines out of network, disk and memory, and checks what each run says about it.
 
-use harness::options::RunOptions;
-use harness::services::user::UserServices;
 use outcome::Verdict;
 use scenario::Options;
+use sim::RunRequest;
 
 use crate::support::{assert_contains, plan, read_file, resolve_text, run};
 
@@ -17,19 +16,19 @@ struct Run {
 
 fn run_case(case: &str, set: &[&str]) -> Run {
     let plan = resolve_text(&read_file(&format!("tests/cases/capacity/{case}.toml")), set, 1);
-    let (outcome, warnings) =
-        sim::run_plan_with_warnings(&plan, &RunOptions::default(), &UserServices::default()).unwrap();
+    let outcome = sim::run(&plan, RunRequest::default()).unwrap();
+    let warnings = outcome.warnings.clone();
     Run {
         verdict: outcome.record.verdict,
         lost: outcome.record.records.lost,
-        story: outcome.digest.render(true),
+        story: outcome.digest().render(true),
         warnings: warnings.into_iter().map(|warning| warning.signature).collect(),
     }
 }
 
 fn story_of_variant(scenario: &str, variant: &str) -> String {
     let options = Options { variant: Some(variant.to_owned()), ..Options::default() };
-    run(&plan(&format!("capacity/{scenario}"), 1, None, &options)).digest.render(true)
+    run(&plan(&format!("capacity/{scenario}"), 1, None, &options)).digest().render(true)
 }
 
 #[test]
@@ -68,8 +67,7 @@ fn a_disk_that_retention_saves_warns_that_kafka_deletes_files_later() {
     for (variant, has_warning) in [("limited", true), ("unlimited", false)] {
         let options = Options { variant: Some(variant.to_owned()), ..Options::default() };
         let plan = plan("capacity/retention-saves-disk", 1, None, &options);
-        let (_, warnings) =
-            sim::run_plan_with_warnings(&plan, &RunOptions::default(), &UserServices::default()).unwrap();
+        let warnings = sim::run(&plan, RunRequest::default()).unwrap().warnings;
         let mut signatures = warnings.iter().map(|warning| warning.signature.as_str());
         assert_eq!(signatures.any(|it| it == "known-difference/segments-deleted-at-once"), has_warning, "{variant}");
     }

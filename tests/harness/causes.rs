@@ -1,7 +1,7 @@
 //! Checks that every violation, and every timeout during chaos, can be traced back to a fault.
 
-use outcome::Outcome;
 use scenario::Options;
+use sim::Outcome;
 use state::Causes;
 use trace::{Event, EventKind, Phase};
 

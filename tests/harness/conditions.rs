@@ -1,6 +1,7 @@
 //! Tests the conditions of expectations and faults in complete runs.
 
-use outcome::{Outcome, Verdict};
+use outcome::Verdict;
+use sim::Outcome;
 use trace::EventKind;
 
 use crate::support::{parse_plan, run_traced};
@@ -147,7 +148,7 @@ fn every_function_on_queues_becomes_true_in_a_run_that_has_its_state() {
     }
     let notes = conditions.map(|it| format!("[[note]]\nwhen = '{it}'\ntext.en = '{it}'\n")).concat();
     let plan = parse_plan(&format!("{QUEUES}{notes}"));
-    let story = crate::support::run(&plan).digest.render(true);
+    let story = crate::support::run(&plan).digest().render(true);
     let missing: Vec<&str> = conditions.into_iter().filter(|it| !story.contains(&format!("note: {it}"))).collect();
     assert!(missing.is_empty(), "{missing:?}\n{story}");
 }

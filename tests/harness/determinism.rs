@@ -4,8 +4,8 @@ use std::fs;
 use std::process::Command;
 
 use ::plan::{Condition, Options};
-use harness::options::RunOptions;
 use harness::progress::Progress;
+use sim::RunRequest;
 use trace::Mode;
 
 use crate::support::{Folder, assert_contains, file, odradek, plan, run};
@@ -48,9 +48,9 @@ fn assert_one_fingerprint(path: &str) {
 fn polling_progress_does_not_change_the_fingerprint() {
     let plan = plan("mail", 7, None, &Options::default());
     let progress = Progress::default();
-    let options = RunOptions { progress: progress.clone(), ..RunOptions::default() };
+    let request = RunRequest { progress: progress.clone(), ..RunRequest::default() };
     let watched = std::thread::scope(|scope| {
-        let run = scope.spawn(|| sim::run_plan(&plan, &options));
+        let run = scope.spawn(|| sim::run(&plan, request));
         let mut reached = progress.reached();
         while !run.is_finished() {
             let now = progress.reached();
@@ -73,8 +73,8 @@ fn an_unexpected_violation_has_the_same_time_with_and_without_a_trace() {
         .never
         .push(Condition::parse(plan::System::Kafka, "leader-epoch(orders/0) > 0", None).expect("a condition"));
     let found = [Mode::None, Mode::Ring].map(|trace| {
-        let outcome = sim::run_plan(&plan, &RunOptions { trace, ..RunOptions::default() }).expect("the plan runs");
-        (outcome.record.fingerprint, outcome.digest.render(true))
+        let outcome = sim::run(&plan, RunRequest { trace, ..RunRequest::default() }).expect("the plan runs");
+        (outcome.record.fingerprint, outcome.digest().render(true))
     });
     assert!(found[0].1.contains("VIOLATION never"), "{}", found[0].1);
     assert_eq!(found[0], found[1]);
@@ -128,8 +128,8 @@ fn judging_by_batch_and_by_record_give_the_same_tables() {
     for name in ["chaos/clients", "chaos/transactions", "flaws/recovered-journal-not-written"] {
         let plan = plan(name, 3, None, &Options::default());
         let [by_batch, by_record] = [trace::Mode::None, trace::Mode::Ring]
-            .map(|trace| sim::run_plan(&plan, &harness::options::RunOptions { trace, ..Default::default() }).unwrap());
-        assert_eq!(by_batch.tables, by_record.tables, "{name}");
+            .map(|trace| sim::run(&plan, sim::RunRequest { trace, ..Default::default() }).unwrap());
+        assert_eq!(by_batch.tables(), by_record.tables(), "{name}");
         assert_eq!(by_batch.record.fingerprint, by_record.record.fingerprint, "{name}");
     }
 }
@@ -145,7 +145,8 @@ fn madsims_executor_gives_the_same_fingerprint() {
     };
     for name in ["chaos/failovers", "chaos/groups", "rabbitmq/disk-alarm"] {
         let plan = plan(name, 2, None, &Options::default());
-        let on_madsim = sim::run_plan_with(&plan, &RunOptions::default(), &guests).expect("the plan runs");
+        let on_madsim =
+            sim::run(&plan, RunRequest { user_services: guests.clone(), ..Default::default() }).expect("the plan runs");
         assert_eq!(on_madsim.record.fingerprint, run(&plan).record.fingerprint, "{name}");
     }
 }

@@ -1,7 +1,7 @@
 //! Tests faults that fire at protocol events, in complete runs.
 
-use harness::options::RunOptions;
-use outcome::{Outcome, Verdict};
+use outcome::Verdict;
+use sim::{Outcome, RunRequest};
 use trace::{Event, EventKind, Mode};
 
 use crate::support::parse_plan;
@@ -18,7 +18,7 @@ phases = { warmup = "5s", chaos = "8s", settle = "25s" }
 
 fn run(faults: &str, trace: Mode) -> Outcome {
     let plan = parse_plan(&format!("{BASE}{faults}"));
-    sim::run_plan(&plan, &RunOptions { trace, ..RunOptions::default() }).unwrap_or_else(|error| panic!("{error}"))
+    sim::run(&plan, RunRequest { trace, ..RunRequest::default() }).unwrap_or_else(|error| panic!("{error}"))
 }
 
 fn fault(condition: &str, kind: &str) -> String {

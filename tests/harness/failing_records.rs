@@ -1,7 +1,8 @@
 //! Checks each reaction to a failing record on each kind of broker, and tombstones, `commit_offset` and open transactions.
 
 use judge::Fate;
-use outcome::{Outcome, Verdict};
+use outcome::Verdict;
+use sim::Outcome;
 
 use crate::support::{resolve_text, run_traced};
 
@@ -47,16 +48,16 @@ fn run_consumer(system: &str, keys: &str) -> Outcome {
 /// Asserts a pass in which each record of `mail` was processed once, except for `others`.
 #[track_caller]
 fn assert_passes_with(outcome: &Outcome, others: &[(Fate, u64)]) {
-    assert_eq!(outcome.record.verdict, Verdict::Pass, "{}\n{}", outcome.record.reason, outcome.tables);
+    assert_eq!(outcome.record.verdict, Verdict::Pass, "{}\n{}", outcome.record.reason, outcome.tables());
     let row = outcome.record.fates.iter().find(|row| row.topic == "mail").expect("mail has a reader");
     let fates = row.fates.iter().filter(|(fate, _)| **fate != Fate::Processed).map(|(fate, count)| (*fate, *count));
-    assert_eq!(fates.collect::<Vec<_>>(), others, "{}", outcome.tables);
+    assert_eq!(fates.collect::<Vec<_>>(), others, "{}", outcome.tables());
 }
 
 #[track_caller]
 fn assert_fails_with(outcome: &Outcome, signature: &str, text: &str) {
     let record = &outcome.record;
-    assert_eq!(record.signature().as_deref(), Some(signature), "{}\n{}", record.reason, outcome.tables);
+    assert_eq!(record.signature().as_deref(), Some(signature), "{}\n{}", record.reason, outcome.tables());
     assert!(record.reason.contains(text), "{}", record.reason);
 }
 
@@ -131,7 +132,7 @@ fn a_record_that_succeeds_from_a_retry_topic_counts_as_processed() {
         let outcome = run_consumer(system, keys);
         assert_passes_with(&outcome, &[]);
         let originals = outcome.record.fates.iter().map(|row| row.acked).sum::<u64>();
-        assert_eq!(outcome.record.records.acked, originals + 2, "{}", outcome.tables);
+        assert_eq!(outcome.record.records.acked, originals + 2, "{}", outcome.tables());
     }
 }
 
@@ -214,7 +215,7 @@ fn committing_the_last_record_leaves_a_lag_of_one_and_long_transactions_block_re
     );
     let outcome = run_on_kafka("", &rest);
     assert_passes_with(&outcome, &[]);
-    assert!((2.5..3.5).contains(&outcome.record.read_blocked_seconds["mail"]), "{}", outcome.tables);
+    assert!((2.5..3.5).contains(&outcome.record.read_blocked_seconds["mail"]), "{}", outcome.tables());
 }
 
 #[test]

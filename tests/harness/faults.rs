@@ -1,6 +1,7 @@
 //! Checks that every kind of fault has its effect and heals: the run ends healthy, without violations.
 
-use outcome::{Outcome, Verdict};
+use outcome::Verdict;
+use sim::Outcome;
 use trace::{EventKind, StopReason};
 
 use crate::support::{parse_plan, run_traced};
@@ -44,7 +45,7 @@ fn run(faults: &str) -> Outcome {
 
 fn assert_fault_passes(kind: &str, parameters: &str) -> Outcome {
     let outcome = run(&format!("[[fault]]\nid = \"it\"\nat = \"1s\"\nkind = \"{kind}\"\n{parameters}\n"));
-    let digest = outcome.digest.render(true);
+    let digest = outcome.digest().render(true);
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{kind}: {}\n{digest}", outcome.record.reason);
     assert_eq!(outcome.record.faults, 1, "{kind} must hit a node");
     assert!(
@@ -152,7 +153,7 @@ fn a_broker_survives_a_failed_log_directory_and_regains_it_after_a_restart() {
     let fault = "[[fault]]\nid = \"it\"\nat = \"1s\"\nkind = \"log-dir-error\"\nnode = \"broker-1\"\nfor = \"10s\"\n";
     for scenario in [two, kraft] {
         let outcome = run_traced(&parse_plan(&format!("{scenario}{fault}")));
-        let digest = outcome.digest.render(true);
+        let digest = outcome.digest().render(true);
         assert_eq!(outcome.record.verdict, Verdict::Pass, "{}\n{digest}", outcome.record.reason);
         let ended = first_event_seconds(&outcome, |kind| matches!(kind, EventKind::FaultEnded { .. }));
         let orders = |partition: &trace::Partition| partition.topic.as_str() == "orders";
@@ -201,7 +202,13 @@ fn bit_rot_on_a_follower_is_detected_when_it_loads_its_log() {
     let crash = "[[fault]]\nid = \"it\"\nat = \"2s\"\nkind = \"crash\"\nnode = \"broker-3\"\ndown = \"6s\"\n";
     let loaded = |faults: &str| {
         let outcome = run(faults);
-        assert_eq!(outcome.record.verdict, Verdict::Pass, "{}\n{}", outcome.record.reason, outcome.digest.render(true));
+        assert_eq!(
+            outcome.record.verdict,
+            Verdict::Pass,
+            "{}\n{}",
+            outcome.record.reason,
+            outcome.digest().render(true)
+        );
         let log_end = |event: &trace::Event| match event.kind {
             EventKind::LogLoaded { log_end, .. } if event.node.as_str() == "broker-3" => Some(log_end),
             _ => None,
@@ -327,7 +334,7 @@ topic = "orders"
 recreate = "1s"
 "#;
     let outcome = run_traced(&parse_plan(&format!("{scenario}{faults}")));
-    let digest = outcome.digest.render(true);
+    let digest = outcome.digest().render(true);
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}\n{digest}", outcome.record.reason);
     let during_fault = 12_000_000_000..22_000_000_000;
     let new_logs = outcome.events.iter().filter(|event| {

@@ -1,8 +1,8 @@
 //! Checks `expect.flows` on the built-in services of all three systems.
 
 use ::plan::Plan;
-use harness::options::RunOptions;
-use outcome::{Outcome, Verdict, ViolationRecord};
+use outcome::{Verdict, ViolationRecord};
+use sim::{Outcome, RunRequest};
 use trace::{EventKind, Mode};
 
 use crate::support::{assert_contains, overrides, plan, resolve_text, run};
@@ -51,8 +51,8 @@ fn assert_verdict(outcome: &Outcome, verdict: Verdict, text: &str) {
 #[ignore = "slow"]
 fn a_duplicate_names_the_kill_and_is_the_same_without_a_trace() {
     let plan = billing(&[EXACTLY_ONCE]);
-    let [traced, untraced] = [Mode::Full, Mode::None]
-        .map(|trace| sim::run_plan(&plan, &RunOptions { trace, ..RunOptions::default() }).unwrap());
+    let [traced, untraced] =
+        [Mode::Full, Mode::None].map(|trace| sim::run(&plan, RunRequest { trace, ..RunRequest::default() }).unwrap());
     assert_eq!(traced.record, untraced.record);
     assert_verdict(&traced, Verdict::Fail, "after billing-0 was killed at 17.000 s");
     let cause = violation(&traced, "flow/duplicate/orders/invoices").event;

@@ -1,8 +1,7 @@
 //! Repeats incidents that operators have reported, and checks that each run gives the outcome with its cause.
 
-use harness::options::RunOptions;
-use harness::services::user::UserServices;
-use outcome::{Outcome, Verdict};
+use outcome::Verdict;
+use sim::{Outcome, RunRequest};
 
 use crate::support::{assert_contains, read_file, resolve_text, run};
 
@@ -13,7 +12,7 @@ fn incident(case: &str, set: &[&str]) -> Outcome {
 #[track_caller]
 fn assert_story(case: &str, set: &[&str], verdict: Verdict, parts: &[&str]) {
     let outcome = incident(case, set);
-    let story = outcome.digest.render(true);
+    let story = outcome.digest().render(true);
     assert_eq!(outcome.record.verdict, verdict, "{story}");
     assert_contains(&story, parts);
 }
@@ -31,7 +30,7 @@ fn a_producer_with_a_late_clock_sends_expired_messages_unless_the_broker_compute
         );
     }
     assert!(
-        !incident("jms-producer-clock", &["producer.feed.client=amqp"]).digest.render(true).contains("ActiveMQ.DLQ")
+        !incident("jms-producer-clock", &["producer.feed.client=amqp"]).digest().render(true).contains("ActiveMQ.DLQ")
     );
 }
 
@@ -83,9 +82,9 @@ fn retention_that_a_future_timestamp_stops_is_in_the_story_and_fails_a_condition
     assert_story("future-timestamps", &[], Verdict::Pass, &["mail  keeps expired records for", cause]);
     assert_story("future-timestamps", &[bound], Verdict::Fail, &["log-size(mail/0) > 500"]);
     let outcome = incident("future-timestamps", &[bound, "fault=[]"]);
-    assert!(outcome.record.verdict == Verdict::Pass && !outcome.digest.render(true).contains("keeps expired"));
+    assert!(outcome.record.verdict == Verdict::Pass && !outcome.digest().render(true).contains("keeps expired"));
     let refusal = "writes fail with INVALID_TIMESTAMP (a timestamp is further ahead of the broker's clock than message.timestamp.after.max.ms)";
-    assert_contains(&incident("future-timestamps", &["fault.clock-1.jump=2h"]).digest.render(true), &[refusal]);
+    assert_contains(&incident("future-timestamps", &["fault.clock-1.jump=2h"]).digest().render(true), &[refusal]);
 }
 
 #[test]
@@ -108,7 +107,7 @@ fn each_further_wait_has_a_line_with_its_cause() {
         ),
         ("starved-consumer", ["slow-reader  works off a backlog for", "it processes 0.2/s of slow"]),
     ] {
-        assert_contains(&incident(case, &[]).digest.render(true), &parts);
+        assert_contains(&incident(case, &[]).digest().render(true), &parts);
     }
 }
 
@@ -116,7 +115,7 @@ fn each_further_wait_has_a_line_with_its_cause() {
 #[ignore = "slow"]
 fn a_run_that_fills_the_memory_of_activemq_warns_that_the_original_may_stop_other_queues() {
     let plan = resolve_text(&read_file("tests/cases/incidents/starved-consumer.toml"), &[], 1);
-    let (_, warnings) = sim::run_plan_with_warnings(&plan, &RunOptions::default(), &UserServices::default()).unwrap();
+    let warnings = sim::run(&plan, RunRequest::default()).unwrap().warnings;
     assert!(warnings.iter().any(|it| it.signature == "paging-not-modelled/broker-1"), "{warnings:?}");
 }
 
@@ -130,7 +129,7 @@ fn a_line_about_a_stall_leaves_the_snapshot_alone() {
             "consumer.mailer.process=500ms",
         ],
     )
-    .digest;
+    .digest();
     assert_contains(&digest.render(true), &["group mail  is too slow"]);
     assert!(!digest.render(false).contains("group mail  is too slow"));
 }

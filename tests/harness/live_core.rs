@@ -1,7 +1,8 @@
 //! Tests runs in which settle heals only a live core: the core must recover, other faults stay, and an exemption needs
 //! a proof.
 
-use outcome::{Outcome, Verdict};
+use outcome::Verdict;
+use sim::Outcome;
 use trace::EventKind;
 
 use crate::support::{parse_plan, run_traced};
@@ -80,7 +81,7 @@ fn a_leader_outside_the_core_that_keeps_its_session_is_reported_as_an_exemption(
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}", outcome.record.reason);
     let [excuse] = &outcome.record.excused[..] else { panic!("expected one exemption: {:?}", outcome.record.excused) };
     assert!(excuse.contains("broker-1, is outside the live core and its session lives"), "{excuse}");
-    assert!(outcome.tables.contains(excuse));
+    assert!(outcome.tables().contains(excuse));
 }
 
 #[test]

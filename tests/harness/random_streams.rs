@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use outcome::Outcome;
 use plan::Plan;
+use sim::Outcome;
 use trace::EventKind;
 
 use crate::support::{parse_plan, run_traced};

@@ -1,8 +1,8 @@
 //! Runs one scenario both simulated and on real sockets, files and time, with the same oracles. The assertions check
 //! conditions, not latencies.
 
-use harness::options::RunOptions;
-use outcome::{Outcome, Verdict};
+use outcome::Verdict;
+use sim::{Outcome, RunRequest};
 
 use crate::support::{Folder, resolve_text, run};
 
@@ -58,7 +58,14 @@ always = ["default"]
 
 fn assert_passes_without_loss(outcome: &Outcome) {
     let record = &outcome.record;
-    assert_eq!(record.verdict, Verdict::Pass, "{}\n{}\n{}", record.reason, outcome.digest.render(true), outcome.tables);
+    assert_eq!(
+        record.verdict,
+        Verdict::Pass,
+        "{}\n{}\n{}",
+        record.reason,
+        outcome.digest().render(true),
+        outcome.tables()
+    );
     assert_eq!(record.faults, 2, "both faults hit something");
     assert!(record.records.acked > 300, "{:?}", record.records);
     assert_eq!(record.records.lost, 0);
@@ -76,8 +83,8 @@ fn one_scenario_passes_both_simulated_and_on_real_sockets() {
     let simulated = run(&plan);
     assert_passes_without_loss(&simulated);
     let folder = Folder::new("real-sockets");
-    let real =
-        sim::run_plan_on_sockets(&plan, &RunOptions::default(), &folder.0).unwrap_or_else(|error| panic!("{error}"));
+    let real = sim::run(&plan, RunRequest { world: sim::World::real(&folder.0), ..Default::default() })
+        .unwrap_or_else(|error| panic!("{error}"));
     assert_passes_without_loss(&real);
     assert!(real.record.fingerprint.is_empty() && !simulated.record.fingerprint.is_empty());
     assert!(real.record.simulated_seconds >= 19.0, "real time is not skipped");

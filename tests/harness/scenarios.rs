@@ -7,7 +7,7 @@ use std::path::Path;
 
 use ::plan::Plan;
 use outcome::Verdict;
-use sim::{DetailedOutcome, RunRequest};
+use sim::{Outcome, RunRequest};
 
 use crate::support::{assert_signatures_are_listed, file, plan, read_file, run, take};
 
@@ -54,9 +54,8 @@ fn variants(name: &str) -> Vec<Option<String>> {
     if variants.is_empty() { vec![None] } else { variants }
 }
 
-fn run_variant(plan: &Plan, variant: Option<String>) -> DetailedOutcome {
-    let options = harness::options::RunOptions { variant, ..harness::options::RunOptions::default() };
-    RunRequest::new(plan, &options).run().unwrap_or_else(|error| panic!("{error}"))
+fn run_variant(plan: &Plan, variant: Option<String>) -> Outcome {
+    sim::run(plan, RunRequest { variant, ..RunRequest::default() }).unwrap_or_else(|error| panic!("{error}"))
 }
 
 fn assert_variants_match_snapshots(name: &str) {
@@ -72,8 +71,8 @@ fn assert_variants_match_snapshots(name: &str) {
 fn assert_variant_matches_snapshots(name: &str, variant: Option<String>, schedules: impl Iterator<Item = u64>) {
     let run = |seed, schedule| {
         let plan = plan(name, seed, schedule, &Options { variant: variant.clone(), ..Options::default() });
-        let detailed = run_variant(&plan, variant.clone());
-        (plan, detailed)
+        let outcome = run_variant(&plan, variant.clone());
+        (plan, outcome)
     };
     let (is_schedule_dependent, is_race) = (SCHEDULE_DEPENDENT.contains(&name), RACES.contains(&name));
     let scenario = name;
@@ -82,12 +81,11 @@ fn assert_variant_matches_snapshots(name: &str, variant: Option<String>, schedul
     let is_large = name.contains("/thousand-");
     let mut digests = Vec::new();
     for seed in take(SEEDS, 1).take(if is_large { 1 } else { SEEDS.len() }) {
-        let (plan, detailed) = run(seed, None);
-        let outcome = &detailed.outcome;
-        let digest = outcome.digest.render(false);
+        let (plan, outcome) = run(seed, None);
+        let digest = outcome.digest().render(false);
         assert_eq!(outcome.record.verdict, Verdict::Pass, "{name}, seed {seed}: {}\n{digest}", outcome.record.reason);
         let folder = (seed != SEEDS[0]).then(|| format!("seed-{seed}"));
-        assert_matches_snapshot(scenario, folder.as_deref(), &plan, &detailed);
+        assert_matches_snapshot(scenario, folder.as_deref(), &plan, &outcome);
         digests.push(digest);
     }
     if is_large {
@@ -99,19 +97,19 @@ fn assert_variant_matches_snapshots(name: &str, variant: Option<String>, schedul
             assert_eq!(outcome.record.verdict, Verdict::Pass, "{name}, {schedule}: {}", outcome.record.reason);
             continue;
         }
-        let digest = outcome.digest.render(false);
+        let digest = outcome.digest().render(false);
         assert_eq!(digest, digests[0], "{name}: the digest depends on the schedule (schedule seed {schedule})");
     }
 }
 
 /// Compares a run with its snapshot in `snapshots/`, or in this folder of `tests/snapshots/`.
-fn assert_matches_snapshot(name: &str, folder: Option<&str>, plan: &Plan, detailed: &DetailedOutcome) {
-    let digest = detailed.outcome.digest.render(false);
+fn assert_matches_snapshot(name: &str, folder: Option<&str>, plan: &Plan, outcome: &Outcome) {
+    let digest = outcome.digest().render(false);
     let is_short = digest.lines().count() <= 40;
     assert!(is_short || SCHEDULE_DEPENDENT.contains(&name), "{name}: a digest has at most 40 lines\n{digest}");
     let (scenario, folder) =
         (file(&format!("scenarios/{name}.toml")), folder.map(|it| file("tests/snapshots").join(it)));
-    if let Err(difference) = cli_ui::check_snapshot(&scenario, folder.as_deref(), plan, detailed) {
+    if let Err(difference) = cli_ui::check_snapshot(&scenario, folder.as_deref(), plan, outcome) {
         panic!("{difference}\nhelp: if this is intended, see \"Snapshots\" in tests/README.md");
     }
 }
@@ -146,12 +144,11 @@ fn scenarios_that_do_not_depend_on_zookeeper_pass_with_kraft() {
             let label = variant.as_ref().map_or_else(|| (*name).to_owned(), |variant| format!("{name}/{variant}"));
             let set = vec!["cluster.controllers=3".to_owned()];
             let plan = plan(name, 1, None, &Options { variant: variant.clone(), set, ..Options::default() });
-            let detailed = run_variant(&plan, variant);
-            let outcome = &detailed.outcome;
+            let outcome = run_variant(&plan, variant);
             assert_signatures_are_listed(&plan, outcome);
-            let digest = outcome.digest.render(false);
+            let digest = outcome.digest().render(false);
             assert_eq!(outcome.record.verdict, Verdict::Pass, "{label}: {}\n{digest}", outcome.record.reason);
-            assert_matches_snapshot(name, Some("kraft"), &plan, &detailed);
+            assert_matches_snapshot(name, Some("kraft"), &plan, &outcome);
         }
     }
 }
@@ -161,11 +158,10 @@ fn scenarios_that_do_not_depend_on_zookeeper_pass_with_kraft() {
 fn a_scenario_passes_with_combined_brokers_and_controllers() {
     let set = vec![r#"cluster.controllers="combined""#.to_owned()];
     let plan = plan("broker-outage-is-invisible", 1, None, &Options { set, ..Options::default() });
-    let detailed = run_variant(&plan, None);
-    let outcome = &detailed.outcome;
-    let digest = outcome.digest.render(false);
+    let outcome = run_variant(&plan, None);
+    let digest = outcome.digest().render(false);
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}\n{digest}", outcome.record.reason);
-    assert_matches_snapshot("broker-outage-is-invisible", Some("combined"), &plan, &detailed);
+    assert_matches_snapshot("broker-outage-is-invisible", Some("combined"), &plan, &outcome);
 }
 
 #[test]

@@ -1,8 +1,8 @@
 //! Tests a run's story and violations: each change has its time, and each failed expectation is traced to its cause.
 
-use outcome::Outcome;
 use plan::Plan;
 use scenario::{Options, Scenario};
+use sim::Outcome;
 use state::Causes;
 use trace::{Event, EventKind};
 
@@ -45,7 +45,7 @@ fn root_cause(outcome: &Outcome, event: &Event) -> String {
 #[ignore = "slow"]
 fn the_story_of_a_rolling_restart_has_the_time_of_each_stop_and_start() {
     let outcome = run("rolling-restart", None);
-    let story = outcome.digest.render(true);
+    let story = outcome.digest().render(true);
     for (broker, second) in [("broker-1", 15), ("broker-2", 25), ("broker-3", 35)] {
         assert_eq!(seconds(&story, &format!("{broker} stopped")), [second], "{story}");
         assert_eq!(seconds(&story, &format!("{broker} started again")), [second + 5], "{story}");
@@ -55,10 +55,10 @@ fn the_story_of_a_rolling_restart_has_the_time_of_each_stop_and_start() {
 #[test]
 #[ignore = "slow"]
 fn a_digest_of_many_restarts_is_short_and_does_not_depend_on_the_schedule() {
-    let digest = run("rolling-restart", None).digest.render(false);
+    let digest = run("rolling-restart", None).digest().render(false);
     assert!(digest.lines().count() <= 12, "{digest}");
     for schedule in crate::support::take([101, 102, 103], 1) {
-        assert_eq!(run("rolling-restart", Some(schedule)).digest.render(false), digest, "schedule seed {schedule}");
+        assert_eq!(run("rolling-restart", Some(schedule)).digest().render(false), digest, "schedule seed {schedule}");
     }
 }
 
@@ -67,8 +67,8 @@ fn a_digest_of_many_restarts_is_short_and_does_not_depend_on_the_schedule() {
 fn the_story_summarises_an_internal_topic_after_the_user_topics() {
     let outcome = run("flapping-coordinator", None);
     // The digest shows only net changes, and every partition may be back on its first leader.
-    assert!(!outcome.digest.render(false).contains("__consumer_offsets/"));
-    let story = outcome.digest.render(true);
+    assert!(!outcome.digest().render(false).contains("__consumer_offsets/"));
+    let story = outcome.digest().render(true);
     assert!(story.contains("of 50 partitions moved") && !story.contains("__consumer_offsets/"), "{story}");
     let position = |text: &str| story.find(text).unwrap_or_else(|| panic!("no {text}: {story}"));
     assert!(position(" t/") < position("__consumer_offsets"), "{story}");
@@ -102,7 +102,7 @@ fn the_lag_violations_of_a_group_without_a_coordinator_name_that_cause() {
 fn the_story_of_a_poison_message_counts_its_failures_and_the_messages_that_it_takes_along() {
     let options = Options { variant: Some("prefetch-10".into()), ..Options::default() };
     let outcome = crate::support::run(&crate::support::plan("rabbitmq/poison-message", 1, None, &options));
-    let story = outcome.digest.render(true);
+    let story = outcome.digest().render(true);
     assert_contains(
         &story,
         &["a consumer failed on a message (21 in all)", "dropped: over the delivery limit (10 in all)"],

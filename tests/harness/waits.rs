@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use harness::options::RunOptions;
 use plan::System;
 use serde::Deserialize;
 use sim::RunRequest;
@@ -32,7 +31,7 @@ fn cases() -> Cases {
 fn waits<'a>(base: &str, changes: impl Iterator<Item = &'a String>) -> Vec<Wait> {
     let text = format!("schema = 1\nname = 'waits'\nintent = 'A client waits.'\n{base}");
     let plan = resolve_text(&text, &Vec::from_iter(changes.map(String::as_str)), 1);
-    RunRequest::new(&plan, &RunOptions::default()).run().unwrap().story.waits
+    sim::run(&plan, RunRequest::default()).unwrap().story.waits
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Checks that the key `client` gives a built-in service the behaviour of that library.
 
-use outcome::{Outcome, Verdict};
+use outcome::Verdict;
+use sim::Outcome;
 
 use crate::support::{read_file, resolve_text, run};
 

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use judge::Fate;
-use outcome::{Outcome, Verdict};
+use outcome::Verdict;
 use plan::Plan;
 use scenario::Scenario;
+use sim::Outcome;
 
 use crate::support::{overrides, read_file, run};
 

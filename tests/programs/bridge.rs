@@ -159,12 +159,13 @@ fn a_program_that_never_reaches_a_broker_proves_nothing() {
 fn a_plan_with_a_program_is_refused_on_real_sockets_and_beside_a_rust_service() {
     let script = Script::new("refused", "", PRODUCER);
     let plan = String::from_utf8(odradek(&script.path("service"), &["plan", "s.toml", "--toml"]).stdout).unwrap();
-    let (plan, options) = (scenario::parse_plan("plan.toml", &plan).unwrap(), harness::options::RunOptions::default());
-    let error = sim::run_plan_on_sockets(&plan, &options, &script.path("tmp")).unwrap_err();
+    let plan = scenario::parse_plan("plan.toml", &plan).unwrap();
+    let error = sim::run(&plan, sim::RunRequest { world: sim::World::real(script.path("tmp")), ..Default::default() })
+        .unwrap_err();
     assert!(error.to_string().contains("runs only in simulated time"), "{error}");
     let mut services = harness::services::user::UserServices::default();
     services.services.insert("other".into(), std::sync::Arc::new(|_| Box::pin(async {})));
-    let error = sim::run_plan_with(&plan, &options, &services).unwrap_err();
+    let error = sim::run(&plan, sim::RunRequest { user_services: services, ..Default::default() }).unwrap_err();
     assert!(error.to_string().contains("one run cannot have both"), "{error}");
 }
 

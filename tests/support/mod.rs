@@ -9,11 +9,10 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
-use harness::options::RunOptions;
-use outcome::Outcome;
 use plan::Plan;
 use scenario::{Options, Scenario};
 use serde_json::Value;
+use sim::{Outcome, RunRequest};
 
 /// Returns the root of the repository.
 pub fn root() -> &'static Path {
@@ -66,15 +65,15 @@ pub fn take<T>(seeds: impl IntoIterator<Item = T>, default: usize) -> impl Itera
 
 /// Runs a plan with the default options, and asserts that `expect.allow` knows the signatures of its oracles.
 pub fn run(plan: &Plan) -> Outcome {
-    let outcome = sim::run_plan(plan, &RunOptions::default()).unwrap_or_else(|error| panic!("{error}"));
+    let outcome = sim::run(plan, RunRequest::default()).unwrap_or_else(|error| panic!("{error}"));
     assert_signatures_are_listed(plan, &outcome);
     outcome
 }
 
 /// Runs a plan, and keeps all its events.
 pub fn run_traced(plan: &Plan) -> Outcome {
-    let options = RunOptions { trace: trace::Mode::Full, ..RunOptions::default() };
-    sim::run_plan(plan, &options).unwrap_or_else(|error| panic!("{error}"))
+    let request = RunRequest { trace: trace::Mode::Full, ..RunRequest::default() };
+    sim::run(plan, request).unwrap_or_else(|error| panic!("{error}"))
 }
 
 /// Asserts that `expect.allow` knows the signatures of a run's oracles.

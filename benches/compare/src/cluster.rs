@@ -1,7 +1,7 @@
 //! Runs the load on a complete Odradek cluster with all oracles.
 
 use odradek_scenario::Scenario;
-use odradek_sim::{RunOptions, run_plan};
+use odradek_sim::RunRequest;
 
 use crate::{PRODUCERS, VALUE};
 
@@ -52,7 +52,7 @@ settle = "6s"
     );
     let scenario = Scenario::parse("compared.toml", &text, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
     let plan = scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}"));
-    let record = run_plan(&plan, &RunOptions::default()).expect("a run").record;
+    let record = odradek_sim::run(&plan, RunRequest::default()).expect("a run").record;
     assert!(record.violations.is_empty(), "{}", record.reason);
     record.records.acked
 }

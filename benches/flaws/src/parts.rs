@@ -144,7 +144,7 @@ impl PartRunner<'_> {
         if let Some(run) = self.cache.lock().expect("the lock is not poisoned").runs.get(&key) {
             return Ok(run.clone());
         }
-        let record = self.worker.run(&Job::new(plan, self.options.arguments.timeout))?.record;
+        let record = self.worker.run(&Job::new(plan, self.options.arguments.timeout))?.outcome.record;
         let run = Run::of(key.clone(), &record);
         let mut cache = self.cache.lock().expect("the lock is not poisoned");
         cache.file.append(&run)?;

@@ -8,9 +8,9 @@ use std::time::Duration;
 use encoding::Charset;
 use harness::options::RunOptions;
 use harness::services::user::{Broken, Check, ObserverFn, UserServices};
-use outcome::Outcome;
 use plan::{Diagnostic, Plan};
 use scenario::{Destination, Options, Properties, Scenario};
+use sim::{Outcome, RunRequest};
 use trace::Mode;
 
 use crate::checks::Facts;
@@ -266,7 +266,9 @@ impl Cluster {
         let file = self.file.display().to_string();
         let scenario = self.scenario();
         let plan = scenario.resolve(seed, None).unwrap_or_else(|error| panic_with(&error));
-        if let Some(warning) = sim::RunWarning::of_empty_chaos(&scenario, &plan) {
+        if scenario.chaos.is_some()
+            && let Some(warning) = harness::conclude::warnings::of_empty_chaos(&plan)
+        {
             console::warn_once(&format!("{file}: {}", warning.message), &format!(" (first with seed {seed})"));
         }
         // A program is traced by the process that started it, and the tests of a package share one process.
@@ -307,23 +309,23 @@ impl Cluster {
     /// Runs a plan, and prints the warnings that are new.
     pub(crate) fn run_plan(&self, plan: &Plan, trace: Mode) -> Run {
         let again = console::repeat_command(plan.seed, &self.test_name);
-        let options = RunOptions { trace, again, ..RunOptions::default() };
-        let _watchdog = start_watchdog(plan.seed, &options, self.hang_timeout);
         let shared = Arc::new(Mutex::new(Observations::default()));
         let collector = shared.clone();
         let observer: ObserverFn =
             Arc::new(move |event| collector.lock().expect("the lock is not poisoned").observe(event));
         let user_services = UserServices { observer: Some(observer), ..self.user_services.clone() };
-        let outcome = sim::run_plan_with_warnings(plan, &options, &user_services);
+        let request = RunRequest { trace, again, user_services, ..RunRequest::default() };
+        let _watchdog = start_watchdog(plan.seed, &request, self.hang_timeout);
+        let outcome = sim::run(plan, request);
         let observations = std::mem::take(&mut *shared.lock().expect("the lock is not poisoned"));
         let suffix = match self.test_name.as_str() {
             "" => format!(" (first with seed {})", plan.seed),
             test => format!(" (first with seed {} of {test})", plan.seed),
         };
         observations.warnings.iter().for_each(|warning| console::warn_once(warning, &suffix));
-        let warnings = outcome.iter().flat_map(|(_, warnings)| warnings);
+        let warnings = outcome.iter().flat_map(|outcome| &outcome.warnings);
         warnings.for_each(|warning| console::warn_once_by(&warning.signature, &warning.message, &suffix));
-        Run { outcome: outcome.map(|(outcome, _)| outcome), observations }
+        Run { outcome, observations }
     }
 }
 

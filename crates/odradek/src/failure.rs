@@ -3,9 +3,9 @@
 use std::io;
 use std::path::Path;
 
-use outcome::Outcome;
 use plan::Plan;
 use shrink::{Runner, Search, ShrinkTarget, Size};
+use sim::Outcome;
 use trace::{EventKind, Mode, Name, NodeName};
 
 use crate::cluster::Run;
@@ -76,7 +76,7 @@ pub fn render_failure(cluster: &Cluster, failed_run: &FailedRun, out: &Path) -> 
         "{headline}\n\nThe smallest run that fails the same way ({}, shrunk from {}):\n\n{}\n\n{warnings}{unconnected}{why}\n{again}\n{saved}\n",
         Size::of(&smallest),
         Size::of(&failed_run.plan),
-        outcome.digest.render(true).trim_end(),
+        outcome.digest().render(true).trim_end(),
     )
 }
 

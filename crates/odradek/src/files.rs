@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use encoding::Charset;
 use outcome::Outcome;
 use plan::Plan;
+use sim::Outcome;
 use trace::TraceWriter;
 
 /// The size limit of a scenario or a properties file, in bytes.
@@ -57,7 +58,7 @@ pub fn write_run(folder: &Path, plan: &Plan, outcome: &Outcome) -> io::Result<Pa
         writer.finish().map(drop)
     })?;
     let verdict = serde_json::to_string(&outcome.record)? + "\n";
-    let digest = plan.masker().hide(outcome.digest.render(false));
+    let digest = plan.masker().hide(outcome.digest().render(false));
     for (name, text) in
         [("plan.toml", &plan.to_stored_toml(&|_, _| ())), ("digest.txt", &digest), ("verdict.json", &verdict)]
     {

@@ -46,9 +46,10 @@ pub use checks::{Facts, at_least_once, at_most_once, each_once};
 pub use cluster::Cluster;
 #[cfg(madsim)]
 pub use harness::services::user::{Broken, Fact};
-pub use outcome::Outcome;
 #[cfg(madsim)]
 pub use service::{ServiceOutput, sigterm};
+#[cfg(madsim)]
+pub use sim::Outcome;
 
 use std::fmt::Display;
 

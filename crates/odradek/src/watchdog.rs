@@ -5,12 +5,12 @@ use std::io::Write;
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::time::Duration;
 
-use harness::options::RunOptions;
+use sim::RunRequest;
 
 /// Exits the process if the run's simulated clock does not advance for `hang_timeout` of real time. Drop the returned
 /// sender to stop the watchdog.
-pub fn start_watchdog(seed: u64, options: &RunOptions, hang_timeout: Duration) -> Sender<()> {
-    let (progress, again) = (options.progress.clone(), options.again.clone());
+pub fn start_watchdog(seed: u64, request: &RunRequest, hang_timeout: Duration) -> Sender<()> {
+    let (progress, again) = (request.progress.clone(), request.again.clone());
     let (running, finished) = channel();
     std::thread::spawn(move || {
         let mut reached = None;

@@ -146,7 +146,7 @@ fn a_service_that_returns_an_error_is_restarted_and_the_story_shows_the_error() 
             pending::<Result<(), _>>().await
         }
     };
-    let story = Cluster::from_toml(CLUSTER).service("billing", fails_once).run(0).digest.render(true);
+    let story = Cluster::from_toml(CLUSTER).service("billing", fails_once).run(0).digest().render(true);
     assert!(
         story.contains("billing-0 ended with error: the database is down") && story.contains("started again"),
         "{story}"
@@ -160,7 +160,7 @@ fn a_shutdown_fault_completes_sigterm() {
         odradek::sigterm().await;
         Err::<(), _>("stopped")
     };
-    let story = Cluster::from_toml(format!("{CLUSTER}{fault}")).service("billing", stops).run(0).digest.render(true);
+    let story = Cluster::from_toml(format!("{CLUSTER}{fault}")).service("billing", stops).run(0).digest().render(true);
     assert!(story.contains("billing-0 ended with error: stopped after SIGTERM"), "{story}");
 }
 

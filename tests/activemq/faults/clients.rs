@@ -1,7 +1,7 @@
 //! The rules that live in the clients: redelivery, `ActiveMQ.DLQ` and the audits.
 
-use outcome::Outcome;
 use plan::DEAD_LETTER_QUEUE;
+use sim::Outcome;
 use trace::{EventKind, RemovalReason};
 
 use super::{events, left_in, processed, scenario, suppressed_by};
@@ -129,7 +129,7 @@ fn an_amqp_client_without_a_heartbeat_never_notices_a_power_loss_during_its_hand
              {{ at = '3s', kind = 'power-loss', node = 'broker-1', down = '1s' }}]\nexpect = {{ always = ['default'] }}"
         );
         let plan = resolve_text(&scenario("", "20s", &tables), &[], 1);
-        sim::run_plan(&plan, &harness::options::RunOptions::default()).unwrap().signature()
+        sim::run(&plan, sim::RunRequest::default()).unwrap().signature()
     };
     assert_eq!(signatures(""), ["liveness/unanswered"]);
     assert_eq!(signatures(", heartbeat = '2s'"), [""; 0]);

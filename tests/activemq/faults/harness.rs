@@ -1,7 +1,7 @@
 //! Whole runs that check the final read, the faults of the store, and real sockets.
 
-use harness::options::RunOptions;
 use outcome::Verdict;
+use sim::RunRequest;
 use trace::{DrainOutcome, EventKind, Mode};
 
 use super::{events, left_in, processed, scenario};
@@ -90,7 +90,7 @@ fn a_run_has_the_same_fingerprint_with_and_without_a_trace() {
         1,
     );
     let [traced, batched] = [Mode::Full, Mode::None]
-        .map(|trace| sim::run_plan(&plan, &RunOptions { trace, ..RunOptions::default() }).unwrap().record);
+        .map(|trace| sim::run(&plan, RunRequest { trace, ..RunRequest::default() }).unwrap().record);
     assert_eq!((&traced.fingerprint, &traced.marks), (&batched.fingerprint, &batched.marks));
     assert!(traced.marks.contains_key("leader-changed"), "{traced:?}");
 }
@@ -101,6 +101,7 @@ fn on_real_sockets_the_standby_takes_over_and_no_message_is_lost() {
     let tables = format!("{MAIL}\nfault = [{{ at = '200ms', kind = 'crash', node = 'primary', down = '1s' }}]");
     let plan = resolve_text(&scenario("config = { lockAcquireSleepInterval = 200 }", "1500ms", &tables), &[], 1);
     let data = tempfile::tempdir().unwrap();
-    let record = sim::run_plan_on_sockets(&plan, &RunOptions::default(), data.path()).unwrap().record;
+    let record =
+        sim::run(&plan, RunRequest { world: sim::World::real(data.path()), ..Default::default() }).unwrap().record;
     assert!(record.verdict == Verdict::Pass && record.marks.contains_key("leader-changed"), "{record:?}");
 }

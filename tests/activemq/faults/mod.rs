@@ -7,7 +7,7 @@ mod harness;
 mod prefetch;
 mod situations;
 
-use outcome::Outcome;
+use sim::Outcome;
 use trace::{Event, EventKind};
 
 const PAGE: &str = "tests/external/real-activemq/results.md";

@@ -42,7 +42,7 @@ fn main() {
     // `roundtrip` fails if a record takes longer than 5 s, so it runs without the crash.
     let faults = if env!("CARGO_BIN_NAME") == "roundtrip" { "" } else { CRASH };
     let outcome = odradek::Cluster::from_toml(format!("{CLUSTER}{faults}")).service("it", service).run(1);
-    println!("{}", outcome.digest.render(true));
+    println!("{}", outcome.digest().render(true));
     println!("{}", outcome.record.reason);
     let sent: u64 = outcome.record.records.sent;
     println!("{sent} records were sent, {} delivered", outcome.record.records.delivered);

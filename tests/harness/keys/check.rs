@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use harness::options::RunOptions;
 use plan::{Plan, Scope};
 use scenario::{Options, Scenario};
+use sim::RunRequest;
 use toml::{Table, Value};
 
 use super::case::{Case, Cases, Mode};
@@ -115,8 +115,8 @@ fn resolve(document: &Table, case: &Case) -> Result<Plan, String> {
 }
 
 fn run(plan: Plan) -> Run {
-    let options = RunOptions { trace: trace::Mode::Full, ..RunOptions::default() };
-    let outcome = sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}\n{}", plan.to_toml()));
+    let request = RunRequest { trace: trace::Mode::Full, ..RunRequest::default() };
+    let outcome = sim::run(&plan, request).unwrap_or_else(|error| panic!("{error}\n{}", plan.to_toml()));
     Run { outcome }
 }
 

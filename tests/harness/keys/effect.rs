@@ -1,7 +1,8 @@
 //! Defines the effects that a case may name, and compares two runs for each.
 
-use outcome::{Outcome, Verdict};
+use outcome::Verdict;
 use serde::Deserialize;
+use sim::Outcome;
 
 use super::events::{Selection, select};
 
@@ -61,7 +62,7 @@ impl Effect {
                 format!("\"{}\" before, \"{}\" after", old.reason, new.reason)
             }),
             Effect::Says(text) => {
-                require_gain(text, &before.outcome.digest.render(false), &after.outcome.digest.render(false))
+                require_gain(text, &before.outcome.digest().render(false), &after.outcome.digest().render(false))
             }
             Effect::Fingerprint(why) => {
                 require(old.fingerprint != new.fingerprint, || format!("same fingerprint ({why})"))

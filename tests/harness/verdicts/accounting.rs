@@ -4,11 +4,12 @@ use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use ::outcome::{Outcome, Verdict};
+use ::outcome::Verdict;
 use judge::Fate;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
 use scenario::Scenario;
+use sim::Outcome;
 use trace::{Event, EventKind, Phase};
 
 use super::{assert_verdict, outcome, plan};
@@ -150,7 +151,7 @@ fn aborted_records_are_counted_with_their_reason() {
     let requested = outcome("all-aborted", "", &["producer.p.aborts='30%'"]);
     let aborted = requested.record.records.aborted;
     assert_verdict(&requested, Verdict::Pass, &[&format!("none lost, {aborted} aborted")]);
-    assert!(requested.tables.contains(&format!("t: {aborted} acknowledged records aborted: the service aborted")));
+    assert!(requested.tables().contains(&format!("t: {aborted} acknowledged records aborted: the service aborted")));
 
     let pause = "[[fault]]\nat = '5250ms'\nkind = 'pause'\nnode = 'p-0'\nfor = '25s'\n";
     let set =

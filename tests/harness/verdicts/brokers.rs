@@ -1,6 +1,7 @@
 //! Checks the verdicts that depend on a broker's limits and timeouts, and that the result names their settings.
 
-use outcome::{Outcome, Verdict};
+use outcome::Verdict;
+use sim::Outcome;
 use trace::EventKind;
 
 use super::assert_verdict;
@@ -25,7 +26,7 @@ fn count_enqueued(outcome: &Outcome, name: &str) -> usize {
 
 #[track_caller]
 fn assert_in_story(outcome: &Outcome, line: &str) {
-    assert_contains(&outcome.digest.render(true), &[line]);
+    assert_contains(&outcome.digest().render(true), &[line]);
 }
 
 #[test]

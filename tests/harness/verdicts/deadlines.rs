@@ -1,6 +1,7 @@
 //! Checks that a delay is excused only as far as its proof reaches, and otherwise fails under its cause.
 
-use ::outcome::{Outcome, Verdict};
+use ::outcome::Verdict;
+use sim::Outcome;
 
 use super::{assert_verdict, outcome};
 use crate::support::{read_file, resolve_text, run};
@@ -14,7 +15,7 @@ fn producer_is_excused_if_its_leader_returns_to_the_core_after_it_has_stopped() 
     let [excuse] = &outcome.record.excused[..] else { panic!("expected one exemption: {:?}", outcome.record.excused) };
     assert!(excuse.starts_with("shop-0 cannot use orders/0") && excuse.contains("its leader, broker-3"), "{excuse}");
     let heading = "settle: only broker-1, broker-2, zk-1 healed, other faults stay";
-    assert!(outcome.digest.chapters.iter().any(|chapter| chapter.heading == heading));
+    assert!(outcome.digest().chapters.iter().any(|chapter| chapter.heading == heading));
 }
 
 #[test]

@@ -14,9 +14,10 @@ mod warnings;
 mod work;
 mod workloads;
 
-use outcome::{Outcome, Verdict};
+use outcome::Verdict;
 use plan::{Plan, ScenarioError};
 use scenario::Scenario;
+use sim::Outcome;
 
 use crate::support::{assert_contains, overrides, read_file, run};
 

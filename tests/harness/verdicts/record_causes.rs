@@ -1,7 +1,8 @@
 //! Checks that the stated cause of a record's fate on Kafka comes from the events of that record.
 
-use ::outcome::{Outcome, Verdict};
+use ::outcome::Verdict;
 use scenario::Scenario;
+use sim::Outcome;
 
 use super::{assert_verdict, outcome};
 use crate::support::run;

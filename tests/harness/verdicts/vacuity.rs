@@ -55,7 +55,7 @@ fn conditions_about_a_topic_that_no_one_writes_give_warnings_and_fail_the_run() 
     let outcome = run(&plan);
     assert_verdict(&outcome, Verdict::Fail, &[NOTHING, "never blocked(u) > 1s", "no record was sent to u"]);
     assert!(outcome.record.vacuous.iter().any(|it| it.starts_with("eventually lag(c) == 0")));
-    assert!(!outcome.digest.render(false).contains("none vacuous"));
+    assert!(!outcome.digest().render(false).contains("none vacuous"));
 }
 
 #[test]

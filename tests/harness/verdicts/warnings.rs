@@ -2,8 +2,8 @@
 
 use std::fs;
 
-use harness::options::RunOptions;
 use serde_json::Value;
+use sim::RunRequest;
 
 use super::plan;
 use crate::support::{Folder, assert_contains, assert_status, file};
@@ -11,7 +11,7 @@ use crate::support::{Folder, assert_contains, assert_status, file};
 /// Asserts that the run has one warning for each of the `phrases`.
 #[track_caller]
 fn assert_warnings(name: &str, more: &str, set: &[&str], phrases: &[&str]) {
-    let warnings = sim::run_plan_detailed(&plan(name, more, set), &RunOptions::default(), false).unwrap().warnings;
+    let warnings = sim::run(&plan(name, more, set), RunRequest::default()).unwrap().warnings;
     assert_eq!(warnings.len(), phrases.len(), "{warnings:?}");
     assert!(warnings.iter().zip(phrases).all(|(warning, phrase)| warning.message.contains(phrase)), "{warnings:?}");
 }

@@ -1,6 +1,7 @@
 //! Checks that work must get done: each message that was due to a consumer is processed, or a rule disposed of it.
 
-use ::outcome::{Outcome, Verdict};
+use ::outcome::Verdict;
+use sim::Outcome;
 
 use super::{assert_verdict, outcome};
 
@@ -153,7 +154,7 @@ fn a_selector_that_matches_no_message_fails() {
 fn messages_that_a_stated_rule_drops_lead_the_verdict_and_name_the_setting() {
     let expired = outcome("work-queue", KILL, &["queue.mail.arguments={ x-message-ttl = 300 }"]);
     assert_pass_leads_with(&expired, "dropped");
-    assert!(expired.tables.contains("their time to live passed (x-message-ttl=300)"), "{}", expired.tables);
+    assert!(expired.tables().contains("their time to live passed (x-message-ttl=300)"), "{}", expired.tables());
 }
 
 #[test]

@@ -1,9 +1,10 @@
 //! Tests of KRaft and transactions whose expected result follows from Kafka's source. The scenarios are in
 //! tests/cases/kraft.
 
-use outcome::{Outcome, Verdict};
+use outcome::Verdict;
 use plan::Plan;
 use scenario::{Options, Scenario};
+use sim::Outcome;
 use trace::{Event, EventKind, QuorumRole, TransactionState};
 
 use crate::support::{assert_contains, overrides, read_file, resolve_text, run, run_traced};
@@ -27,7 +28,7 @@ fn case(name: &str, set: &[&str]) -> Outcome {
 
 #[track_caller]
 fn assert_passes_without_loss(outcome: &Outcome) {
-    assert_eq!(outcome.record.verdict, Verdict::Pass, "{}\n{}", outcome.record.reason, outcome.digest.render(true));
+    assert_eq!(outcome.record.verdict, Verdict::Pass, "{}\n{}", outcome.record.reason, outcome.digest().render(true));
     assert_eq!(outcome.record.records.lost, 0);
 }
 
@@ -93,7 +94,7 @@ fn a_clean_shutdown_stays_clean_while_the_broker_waits_for_controllers() {
 #[ignore = "slow"]
 fn lost_metadata_is_a_named_exit_in_the_verdict_and_the_story() {
     let outcome = run_file("scenarios/hazards/metadata-lost.toml", &["expect.violation=[]"]);
-    let (reason, story) = (&outcome.record.reason, outcome.digest.render(true));
+    let (reason, story) = (&outcome.record.reason, outcome.digest().render(true));
     assert_eq!(outcome.record.verdict, Verdict::Fail);
     for text in [reason, &story] {
         assert_contains(text, &["exited with metadata-lost", "below the current high watermark"]);
@@ -196,7 +197,7 @@ fn timed_out_transactions_are_aborted_at_the_same_time() {
         matches!(event.kind, EventKind::TransactionStored { state: TransactionState::PrepareAbort, .. })
     };
     let times: Vec<u64> = during_fault(&outcome).into_iter().filter(aborts).map(|event| event.at).collect();
-    assert_eq!(times.len(), 8, "{}", outcome.digest.render(true));
+    assert_eq!(times.len(), 8, "{}", outcome.digest().render(true));
     // Sequential aborts would each take a round trip to the followers of the transaction state log.
     assert!(times[7] - times[0] < SECOND / 5, "{times:?}");
 }

@@ -6,7 +6,8 @@
 use std::collections::BTreeMap;
 use std::ops::{Range, RangeInclusive};
 
-use outcome::{Outcome, Verdict};
+use outcome::Verdict;
+use sim::Outcome;
 use trace::{EventKind, GroupType, Partition, Phase};
 
 const COMMIT_SYNC: &str = r#"consumer.m.commit="after-processing""#;

@@ -1,7 +1,8 @@
 //! Compares brokers and ZooKeeper under faults with Apache Kafka.
 
-use ::outcome::{Outcome, Verdict};
+use ::outcome::Verdict;
 use scenario::Options;
+use sim::Outcome;
 use state::ClusterState;
 use trace::{Name, Partition};
 
@@ -209,7 +210,7 @@ fn without_a_supervisor_a_broker_that_starts_before_zookeeper_stays_down() {
     let alone = outcome("start-without-quorum", &[r#"cluster.restart="never""#]);
     story_time(&alone, "broker-3 stopped");
     let supervised = outcome("start-without-quorum", &[]);
-    assert!(!supervised.digest.render(true).contains("broker-3 stopped"));
+    assert!(!supervised.digest().render(true).contains("broker-3 stopped"));
 }
 
 #[test]

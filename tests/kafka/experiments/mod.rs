@@ -2,8 +2,8 @@
 //! same outcome, within the times measured there. Each case under tests/cases/as-kafka describes what the real cluster
 //! did.
 
-use outcome::Outcome;
 use plan::Plan;
+use sim::Outcome;
 
 use crate::support::{read_file, resolve_text, run_traced};
 
@@ -35,7 +35,7 @@ fn assert_blocked(outcome: &Outcome, topic: &str, seconds: std::ops::RangeInclus
 /// Returns the time in seconds of the first story line that contains `text`. Panics if there is none.
 #[track_caller]
 fn story_time(outcome: &Outcome, text: &str) -> f64 {
-    let story = outcome.digest.render(true);
+    let story = outcome.digest().render(true);
     let line = story.lines().find(|line| line.contains(text)).unwrap_or_else(|| panic!("no {text:?} in\n{story}"));
     line.trim_start().split('s').next().and_then(|time| time.parse().ok()).unwrap_or_else(|| panic!("{line}"))
 }

@@ -120,7 +120,7 @@ pub fn assert_rows(page: &str, situation: &str, run: &Run, rows: Vec<Row>) {
         let first = if lines.is_empty() { format!("{situation} ") } else { String::new() };
         lines.push(format!("| {first}| {} | {} | {} |", flows.join(", "), real.join("; "), simulated.join("; ")));
     }
-    let story = || run.outcome.digest.render(true);
+    let story = || run.outcome.digest().render(true);
     assert!(failures.is_empty(), "{}\n{}\n{}", failures.join("\n"), lines.join("\n"), story());
     assert_on_page(page, situation, lines);
 }

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use outcome::{Outcome, Verdict};
+use outcome::Verdict;
+use sim::Outcome;
 
 use super::flow::Flow;
 use crate::support::{resolve_text, run_traced};
@@ -28,7 +29,7 @@ impl Run {
 /// Runs a scenario with a full trace, and asserts that it passes.
 pub fn run_passing(scenario: &str, seed: u64) -> Outcome {
     let outcome = run_traced(&resolve_text(scenario, &[], seed));
-    assert_eq!(outcome.record.verdict, Verdict::Pass, "{}\n{}", outcome.record.reason, outcome.digest.render(true));
+    assert_eq!(outcome.record.verdict, Verdict::Pass, "{}\n{}", outcome.record.reason, outcome.digest().render(true));
     outcome
 }
 

@@ -45,7 +45,7 @@ impl StoredRun {
     }
 
     fn of_report(key: Key, report: Report) -> StoredRun {
-        let Report { record, coverage, consulted_flaws, cpu_seconds, .. } = report;
+        let Report { outcome: sim::Outcome { record, coverage, consulted_flaws, .. }, cpu_seconds, .. } = report;
         let states = coverage.iter().flat_map(|it| &it.states).map(|it| (it.area.as_str(), it.id, it.at_ms));
         StoredRun {
             consulted_flaws: Some(consulted_flaws),
@@ -132,7 +132,7 @@ impl FlawRunner<'_> {
             Some(error) => {
                 errln!("warning: {}, seed {}, for {}: {error}", plan.name, plan.seed, self.flaw.name);
                 // A worker without a report has told no CPU time, of which the wall time is the upper bound.
-                let mut run = StoredRun::of_record(key, &report.record, started.elapsed().as_secs_f64());
+                let mut run = StoredRun::of_record(key, &report.outcome.record, started.elapsed().as_secs_f64());
                 // A flaw can make a node loop or abort. The runner's own errors detect nothing.
                 run.findings.retain(|_| matches!(error, WorkerError::Hung(_) | WorkerError::Died(..)));
                 run

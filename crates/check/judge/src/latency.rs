@@ -2,10 +2,10 @@
 
 use std::ops::RangeInclusive;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// A latency distribution, in nanoseconds of simulated time. Percentiles are exact (nearest rank).
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Latency {
     /// The number of samples.
     pub count: u64,

@@ -1,13 +1,13 @@
 //! The rows in which a tally reports a run.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use sorted::{Map, Set};
 use trace::{Name, Partition, RemovalReason};
 
 use crate::{AbortReason, GroupRow, Latency};
 
 /// The number of records with each outcome. Every count is of records, not of events.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct RecordCounts {
     /// Passed to a producer by its service.
     pub sent: u64,
@@ -62,7 +62,7 @@ impl RecordCounts {
 }
 
 /// The statistics of one topic.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct TopicRow {
     /// The topic's name.
     pub topic: Name,
@@ -85,7 +85,7 @@ pub struct TopicRow {
 }
 
 /// The statistics of one producer for one topic.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ClientRow {
     /// The producer's node name.
     pub client: Name,
@@ -100,7 +100,7 @@ pub struct ClientRow {
 }
 
 /// The statistics of one consumer. Counts are of events: a record that is read twice counts twice.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ReaderRow {
     /// The consumer's node name.
     pub client: Name,
@@ -115,7 +115,7 @@ pub struct ReaderRow {
 }
 
 /// The availability of one partition.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PartitionRow {
     /// The topic and partition number.
     pub partition: Partition,
@@ -126,7 +126,7 @@ pub struct PartitionRow {
 }
 
 /// The use that one node of a program really made of the cluster, which may differ from the scenario's declaration.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ProgramRow {
     /// The node's name.
     pub node: Name,
@@ -146,7 +146,7 @@ impl ProgramRow {
 }
 
 /// The statistics that only a queue has. The counts of messages include those that arrived as dead letters.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct QueueRow {
     /// The queue's name.
     pub queue: Name,
@@ -169,7 +169,7 @@ pub struct QueueRow {
 }
 
 /// All statistics of a run, as a tally returns them.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Summary {
     /// The outcomes of all records.
     pub total: RecordCounts,
@@ -189,9 +189,9 @@ pub struct Summary {
     pub transactions_committed: u64,
     /// By queue, sorted by name. On a queue broker, `topics` has the queues that were published to, and `partitions` has
     /// each of those as its partition 0.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub queues: Vec<QueueRow>,
     /// By node of a program, sorted by name.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub programs: Vec<ProgramRow>,
 }

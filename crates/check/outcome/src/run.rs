@@ -1,10 +1,8 @@
-//! The outcome of a run: its verdict, counts, violations and digest.
+//! The record of a run: its verdict, counts and violations.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use state::Digest;
-use trace::Event;
 
 use crate::checks::{CheckKind, CheckRecord, Checks, Conclusion};
 
@@ -12,7 +10,7 @@ use crate::checks::{CheckKind, CheckRecord, Checks, Conclusion};
 pub const EXPECTED_VIOLATION: &str = "PASS: the expected violation was found";
 
 /// The overall result of a run.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Verdict {
     /// Every expectation was met, and the run was not vacuous.
@@ -20,6 +18,7 @@ pub enum Verdict {
     /// An expectation failed, or the run is [incomplete](RunRecord::incomplete).
     Fail,
     /// The run could not be carried out, for example because its topics could not be created.
+    #[default]
     Error,
 }
 
@@ -193,7 +192,7 @@ pub struct OriginalRecord {
 }
 
 /// A run's record: `verdict.json`, and one line of `--json`.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub struct RunRecord {
     /// Always `run`.
     #[serde(rename = "type")]
@@ -326,36 +325,5 @@ impl RunRecord {
             Some(violation) => Some(violation.signature.clone()),
             None => self.checks_or_verdict().decisive().map(CheckRecord::signature),
         }
-    }
-}
-
-/// Everything that a run produces.
-#[derive(Clone, Debug)]
-pub struct Outcome {
-    /// The verdict and the counts, as written to `verdict.json`.
-    pub record: RunRecord,
-    /// The summary of the run's notable events.
-    pub digest: Digest,
-    /// Record counts per service and topic.
-    pub services: Vec<crate::ServiceRow>,
-    /// The detailed tables, as text.
-    pub tables: String,
-    /// The events that the trace mode kept.
-    pub events: Vec<Event>,
-}
-
-impl Outcome {
-    /// The header of the run's trace file. `commit` is that of the program that writes it.
-    pub fn trace_header(&self, plan: &plan::Plan, commit: &str) -> trace::Header {
-        let header = trace::Header::new(&plan.name, plan.seed, plan.document().masked(), commit);
-        trace::Header { dropped: self.record.events - self.events.len() as u64, ..header }
-    }
-
-    /// The signatures of all violations, sorted and deduplicated. A replay must reproduce them.
-    pub fn signature(&self) -> Vec<String> {
-        let mut signatures: Vec<String> = self.record.violations.iter().map(|it| it.signature.clone()).collect();
-        sorted::sort(&mut signatures);
-        signatures.dedup();
-        signatures
     }
 }

@@ -1,7 +1,8 @@
 //! Decides whether two runs agree, differ, or cannot be compared.
 
-use outcome::{Outcome, Verdict};
+use outcome::Verdict;
 use plan::{Fault, FaultKind, Keep, Plan};
+use sim::Outcome;
 use sorted::Set;
 use trace::{Event, EventKind, Name};
 

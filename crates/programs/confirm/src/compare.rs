@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use outcome::{Outcome, ViolationRecord};
+use outcome::ViolationRecord;
 use plan::{Plan, Signature};
+use sim::Outcome;
 
 use crate::brokers::{is_checked, system_of};
 use crate::row::Row;

@@ -6,11 +6,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use harness::component::ExternalNodeFn;
-use harness::options::RunOptions;
 use host::real::{ExternalFaults, RealWorld};
 use host::sim::Keep;
 use host::{Address, Host, LocalBoxFuture};
-use outcome::Outcome;
+use sim::{Outcome, RunRequest};
 use trace::{EventId, Name};
 
 use crate::brokers::system_of;
@@ -53,15 +52,17 @@ impl Cluster {
     ///
     /// # Errors
     /// If the run fails with an error.
-    pub fn run(self, options: &RunOptions) -> Result<Outcome, ConfirmError> {
+    pub fn run(self, request: RunRequest) -> Result<Outcome, ConfirmError> {
         let Cluster { real, data, machines, network } = self;
         let plan = real.plan.clone();
-        let outcome = sim::run_plan_on(&plan, options, &data, move |world| {
+        let external: sim::NewExternalNodes = Box::new(move |world| {
             system_of(&real.plan).start_observer(world, &machines, &real);
             let targets = Rc::new(FaultTargets { real, machines, network });
             world.attach(targets.clone());
             machine_runner(world.clone(), targets)
         });
+        let world = sim::World::Real { data, external: Some(external) };
+        let outcome = sim::run(&plan, RunRequest { world, ..request });
         Ok(outcome?)
     }
 }

@@ -8,7 +8,7 @@ use crate::brokers::system_of;
 use crate::plan::{Obstacle, RealPlan, built_in_only};
 
 impl RealPlan {
-    /// Adapts a plan that names an original release, so that [`sim::run_plan`] can run it. `simulated` are the events
+    /// Adapts a plan that names an original release, so that [`sim::run`] can run it. `simulated` are the events
     /// of its run on the built-in brokers.
     ///
     /// # Panics

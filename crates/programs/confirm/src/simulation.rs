@@ -1,7 +1,5 @@
 //! Runs the simulation that the real run is compared with.
 
-use harness::options::RunOptions;
-use outcome::Outcome;
 use plan::Plan;
 use trace::Mode;
 
@@ -15,7 +13,7 @@ use crate::error::ConfirmError;
 /// If the run fails with an error.
 pub fn simulate(plan: &mut Plan) -> Result<Outcome, ConfirmError> {
     let built_in = Plan { original: Default::default(), ..plan.clone() };
-    let outcome = sim::run_plan(&built_in, &RunOptions { trace: Mode::Full, ..RunOptions::default() })?;
+    let outcome = sim::run(&built_in, RunRequest { trace: Mode::Full, ..RunRequest::default() })?;
     system_of(plan).pin_choices(plan, &outcome.events);
     Ok(outcome)
 }

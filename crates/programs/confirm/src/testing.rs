@@ -4,8 +4,8 @@ use std::sync::LazyLock;
 
 use original::testing::mail_plan;
 pub use original::testing::{kafka, plan, queue_plan};
-use outcome::Outcome;
 use plan::Plan;
+use sim::Outcome;
 
 use crate::{ActiveMq, Installation, RabbitMq};
 

@@ -76,14 +76,14 @@ impl Search<'_> {
             runs[0].report.clone()
         };
         let table = &mut self.table;
-        table.fingerprint = runs[0].report.record.fingerprint.clone();
+        table.fingerprint = runs[0].report.outcome.record.fingerprint.clone();
         table.files = runs[0].report.programs.as_ref().map(|it| it.summary.files.clone()).unwrap_or_default();
         if self.runs.options.shard.1 > 1 {
             table.plan = Some(resume::key_of_scenario(self.runs.plan.clone(), self.runs.variant));
             table.installed = runs[0].report.programs.as_ref().map(|it| files::key_of_contents(&it.installed));
         }
         table.checks.merge(&plans::left_out(&self.runs.plan, &single));
-        runs.iter().for_each(|run| table.checks.merge(&run.report.record.checks));
+        runs.iter().for_each(|run| table.checks.merge(&run.report.outcome.record.checks));
         table.obstacle = find_obstacle(&jobs, &runs, &repeated);
         if table.obstacle.is_some() {
             return Ok(None);
@@ -255,7 +255,8 @@ impl Search<'_> {
     ) -> WholeRun {
         let saved =
             jobs.iter().zip(runs).find_map(|((_, load), run)| Some((*load, &run.report, run.directory.as_ref()?)));
-        let Some((load, runner::Report { record, explanation, .. }, directory)) = saved else {
+        let Some((load, runner::Report { outcome: sim::Outcome { record, .. }, explanation, .. }, directory)) = saved
+        else {
             return WholeRun::Passed;
         };
         if record.conclusion() == Conclusion::Fail {
@@ -337,7 +338,7 @@ fn base_runs_of(jobs: Vec<(Plan, Load)>, runs: Vec<Run>) -> Vec<BaseRun> {
         plan,
         load,
         steps: report.programs.map(|it| it.steps).unwrap_or_default(),
-        flows: report.record.flows,
+        flows: report.outcome.record.flows,
     };
     jobs.into_iter().zip(runs).map(base_run).collect()
 }
@@ -347,16 +348,16 @@ fn find_obstacle(jobs: &[(Plan, Load)], runs: &[Run], repeated: &Report) -> Opti
     if let Some(((_, load), Run { report, directory })) = jobs.iter().zip(runs).find(|(_, run)| run.directory.is_some())
     {
         let backlog = if *load != Load::Single { ", when inputs arrive in a burst" } else { "" };
-        let result = if report.record.incomplete { "is incomplete" } else { "fails" };
+        let result = if report.outcome.record.incomplete { "is incomplete" } else { "fails" };
         let output = report.programs.iter().flat_map(|it| it.summary.last_lines.clone());
-        let details = output.chain(report.record.reason.lines().map(str::to_owned)).collect();
+        let details = output.chain(report.outcome.record.reason.lines().map(str::to_owned)).collect();
         let summary = format!("the scenario {result} without any fault{backlog}");
         return Some(Obstacle {
             directory: directory.clone(),
-            ..Obstacle::new(report.record.conclusion(), &summary, details)
+            ..Obstacle::new(report.outcome.record.conclusion(), &summary, details)
         });
     }
-    if runs[0].report.record.fingerprint != repeated.record.fingerprint {
+    if runs[0].report.outcome.record.fingerprint != repeated.outcome.record.fingerprint {
         let summary = "two runs without faults differ, so a trial would not reach its step again";
         return Some(Obstacle::new(
             Conclusion::Fail,

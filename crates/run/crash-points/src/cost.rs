@@ -40,9 +40,9 @@ fn seconds(duration: plan::Duration) -> f64 {
 impl Cost {
     /// The cost of a run from the start.
     pub fn of(plan: &Plan, report: &Report) -> Cost {
-        let simulated = report.record.simulated_seconds - seconds(plan.phases.warmup);
-        let slowness = (report.record.wall_seconds / report.total_cpu_seconds.max(0.01)).max(1.0);
-        let rate = (report.record.wall_seconds - report.warmup_seconds) / simulated.max(1.0);
+        let simulated = report.outcome.record.simulated_seconds - seconds(plan.phases.warmup);
+        let slowness = (report.outcome.record.wall_seconds / report.total_cpu_seconds.max(0.01)).max(1.0);
+        let rate = (report.outcome.record.wall_seconds - report.warmup_seconds) / simulated.max(1.0);
         Cost { warmup: report.warmup_seconds / slowness, rate: rate / slowness, slowness }
     }
 

@@ -163,9 +163,9 @@ impl Runs<'_> {
         }
         let draft = draft.into_inner().expect("the lock is not poisoned");
         // Only these retries are runs of another plan. Confirmations depend on the cache, which must not change a table.
-        let repetitions = report.retries.iter().filter(|retry| **retry == Retry::FullSettle).count();
+        let repetitions = report.outcome.retries.iter().filter(|retry| **retry == Retry::FullSettle).count();
         self.count.fetch_add(1 + repetitions as u64, Ordering::Relaxed);
-        if report.record.conclusion() == Conclusion::Pass {
+        if report.outcome.record.conclusion() == Conclusion::Pass {
             return Ok(Run { report, directory: None });
         }
         match draft {
@@ -216,7 +216,7 @@ impl Runs<'_> {
             result.cpu_seconds += report.total_cpu_seconds;
             result.rests_on_cache |= report.rests_on_cache;
             result.warnings.merge(&AllWarnings::of(&report));
-            let Report { record, explanation, programs, .. } = report;
+            let Report { outcome: sim::Outcome { record, .. }, explanation, programs, .. } = report;
             let (mut steps, summary, installed) =
                 programs.map(|it| (it.steps, it.summary, it.installed)).unwrap_or_default();
             result.files.extend(summary.files);

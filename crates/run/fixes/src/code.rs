@@ -14,7 +14,7 @@ use crate::MAX_RUNS;
 pub fn find_code(worker: &mut Worker, plan: &Plan, mark: &Mark, timeout: Duration) -> Result<Option<Code>, CliError> {
     let Some(program) = plan.program(&mark.service) else { return Ok(None) };
     let report = worker.run(&Job { inspection: Some(Inspection::of_mark(mark)), ..Job::new(plan, timeout) })?;
-    Ok(Some(Project::of(plan, program).code_at(mark, report.inspected.as_ref())))
+    Ok(Some(Project::of(plan, program).code_at(mark, report.outcome.inspected.as_ref())))
 }
 
 /// Adds the code to the first marks of a cause. A run that fails leaves its mark without any.

@@ -30,7 +30,9 @@ pub type Source<'a> = (&'a str, &'a str);
 
 /// Completes the explanation of a run that has failed.
 pub fn complete(worker: &mut Worker, plan: &Plan, report: &mut Report, source: Option<Source<'_>>, timeout: Duration) {
-    let Report { record, story, explanation: Some(explanation), .. } = report else { return };
+    let Report { outcome: sim::Outcome { record, story, .. }, explanation: Some(explanation), .. } = report else {
+        return;
+    };
     // A run on an original takes minutes.
     if record.conclusion() != Conclusion::Fail || plan.original.is_selected() {
         return;

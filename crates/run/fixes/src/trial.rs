@@ -110,7 +110,7 @@ fn run_with(worker: &mut Worker, plan: &Plan, candidates: &[Candidate], timeout:
     let options = Options { set: candidates.iter().flat_map(Candidate::changes).collect(), ..Options::default() };
     let scenario = Scenario::parse("plan.toml", &plan.to_toml(), &options).ok()?;
     let changed = scenario.resolve(plan.seed, Some(plan.schedule_seed)).ok()?;
-    Some(worker.run(&Job::new(&changed, timeout)).ok()?.record)
+    Some(worker.run(&Job::new(&changed, timeout)).ok()?.outcome.record)
 }
 
 fn describe(candidates: &[Candidate], result: &str, source: Option<Source<'_>>) -> (Option<String>, Fix) {

@@ -10,8 +10,8 @@ use std::process::{Child, Command, Stdio};
 use std::sync::{Mutex, MutexGuard};
 
 use plan::Plan;
+use program_harness::{CacheUsage, Root};
 use serde::{Deserialize, Serialize};
-use sim::cache::{CacheUsage, Root};
 use sim::retries::{Attempt, Retry, repeat};
 
 use crate::Report;
@@ -156,7 +156,7 @@ impl Checkpoints {
         // A worker that has died or hung reports nothing.
         let Some(usage) = usage else { return Decision::Repeat };
         usage.mismatch.iter().chain(&changed).for_each(|reason| self.reject(reason));
-        let has_passed = report.map(|it| it.record.signature().is_none());
+        let has_passed = report.map(|report| report.outcome.record.signature().is_none());
         let is_repeated_by_caller = repeats_failure && report.is_some_and(|it| !it.fails_at_start());
         self.lock().decide(usage, has_passed, is_repeated_by_caller)
     }

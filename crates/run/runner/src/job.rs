@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use harness::conclude::warnings::of_empty_chaos;
 use outcome::Warning;
 use plan::Plan;
 use scenario::Scenario;
-use sim::RunWarning;
 use trace::Mode;
 
 use crate::Checkpoints;
@@ -27,9 +27,9 @@ pub struct Job<'a> {
     pub trace_file: Option<PathBuf>,
     /// The variant's name.
     pub variant: Option<&'a str>,
-    /// Whether the report should have [`Report::measures`](crate::Report::measures).
+    /// Whether the report should have [`sim::Outcome::measures`].
     pub is_measured: bool,
-    /// Whether the report should have [`Report::coverage`](crate::Report::coverage).
+    /// Whether the report should have [`sim::Outcome::coverage`].
     pub has_coverage: bool,
     /// The command that repeats the run.
     pub again: String,
@@ -41,7 +41,7 @@ pub struct Job<'a> {
     pub repeats_failure: bool,
     /// With this, a run that does not pass is repeated from the start with all of settle. Returns the file for that run's trace.
     pub full_settle_trace: Option<&'a (dyn Fn() -> Result<PathBuf, CliError> + Sync)>,
-    /// Ends the run at a moment, with [`Report::inspected`](crate::Report::inspected) in place of a verdict.
+    /// Ends the run at a moment, with [`sim::Outcome::inspected`] in place of a verdict.
     pub inspection: Option<stacks::Inspection>,
     /// The reasons for which an earlier run of the plan was repeated. This run begins with its last attempt.
     pub retries: Vec<sim::retries::Retry>,
@@ -76,7 +76,7 @@ impl<'a> Job<'a> {
         Job {
             variant: scenario.variant(),
             is_measured: scenario.variant().is_some() && scenario.compares_systems(),
-            warning: RunWarning::of_empty_chaos(scenario, plan).map(Warning::from),
+            warning: scenario.chaos.as_ref().and_then(|_| of_empty_chaos(plan)),
             ..Job::new(plan, timeout)
         }
     }

@@ -8,12 +8,12 @@ impl Worker {
     /// Runs the job of `report` again, and sets [`Report::same`].
     pub fn recheck(&mut self, job: &Job<'_>, report: &mut Report) -> Result<(), CliError> {
         if report.rests_on_cache {
-            let cached = std::mem::replace(report, self.run(&job.uncached())?).record.fingerprint;
-            let from_start = report.error.is_none().then(|| report.record.fingerprint.clone());
+            let cached = std::mem::replace(report, self.run(&job.uncached())?).outcome.record.fingerprint;
+            let from_start = report.error.is_none().then(|| report.outcome.record.fingerprint.clone());
             job.checkpoints.inspect(|checkpoints| checkpoints.confirm(Some(cached), from_start));
         }
         let again = self.run(&Job { has_coverage: false, ..job.uncached() })?;
-        report.same = Some(again.record.fingerprint == report.record.fingerprint);
+        report.same = Some(again.outcome.record.fingerprint == report.outcome.record.fingerprint);
         Ok(())
     }
 
@@ -31,7 +31,7 @@ impl Worker {
         let mut traced = traced.filter(|traced| traced.error.is_none());
         if let Some(traced) = &mut traced {
             traced.explanation.clone_from(&report.explanation);
-            report.same = Some(traced.record.fingerprint == report.record.fingerprint);
+            report.same = Some(traced.outcome.record.fingerprint == report.outcome.record.fingerprint);
             report.traced_violations = traced.traced_violations;
         }
         draft.save(job.plan, traced.as_ref().unwrap_or(report), location).map(drop)

@@ -9,8 +9,8 @@ use std::path::Path;
 use std::sync::mpsc::sync_channel;
 use std::thread::{self, JoinHandle};
 
-use outcome::Outcome;
 use plan::Plan;
+use sim::Outcome;
 use trace::{Event, EventKind, EventSink, Header, TraceReader, TraceWriter};
 
 use crate::build;
@@ -109,7 +109,7 @@ impl Spool {
 mod tests {
     use std::fs;
 
-    use harness::options::{Extras, RunOptions};
+    use sim::RunRequest;
     use trace::Mode;
 
     use super::*;
@@ -130,14 +130,13 @@ mod tests {
     }
 
     fn run_streamed(plan: &Plan, writer: &SpoolWriter) -> Outcome {
-        let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-        sim::run_plan_streamed(plan, &options, Extras::default(), Some(writer.sink())).unwrap().outcome
+        sim::run(plan, RunRequest { trace: Mode::Full, sink: Some(writer.sink()), ..RunRequest::default() }).unwrap()
     }
 
     #[test]
     fn a_streamed_trace_equals_the_one_written_from_memory_also_with_a_changed_header() {
         let (folder, plan) = (tempfile::tempdir().unwrap(), plan());
-        let kept = sim::run_plan(&plan, &RunOptions { trace: Mode::Full, ..RunOptions::default() }).unwrap();
+        let kept = sim::run(&plan, RunRequest { trace: Mode::Full, ..RunRequest::default() }).unwrap();
         let writer = SpoolWriter::start(folder.path(), &plan).unwrap();
         let streamed = run_streamed(&plan, &writer);
         assert!(streamed.events.is_empty() && kept.events.len() > 5_000, "{}", kept.events.len());

@@ -24,8 +24,8 @@ impl AllWarnings {
     /// The warnings of one run.
     pub fn of(report: &Report) -> AllWarnings {
         let mut of_runs: BTreeMap<_, _> =
-            report.warnings.iter().map(|it| (it.signature.clone(), it.message.clone())).collect();
-        of_runs.extend(describe_unchecked(&report.record).map(|text| ("unchecked".into(), text)));
+            report.outcome.warnings.iter().map(|it| (it.signature.clone(), it.message.clone())).collect();
+        of_runs.extend(describe_unchecked(&report.outcome.record).map(|text| ("unchecked".into(), text)));
         if report.same == Some(false) {
             of_runs.insert("differs".into(), "a second run differs from the first; `odradek check` shows where".into());
         }

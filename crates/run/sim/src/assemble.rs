@@ -1,30 +1,45 @@
 //! Derives the components of a run from its plan. A new kind of component is added here.
 
-use harness::component::Components;
+use std::rc::Rc;
+
+use harness::component::{Component, Components};
+use harness::conclude::{Reporter, WithoutCluster};
 use harness::judge::Marks;
-use judge::Summary;
-use outcome::RunRecord;
 use plan::{Plan, System};
 use queue_harness::marks::MarkDetector;
 use state::ClusterState;
 use trace::{Event, EventId};
 
+/// The entry points of a broker's harness.
+struct BrokerHarness {
+    components: fn(&Plan) -> Vec<Rc<dyn Component>>,
+    reporter: fn() -> Box<dyn Reporter>,
+}
+
+fn harness_of(system: System) -> BrokerHarness {
+    match system {
+        System::Kafka => BrokerHarness { components: kafka_harness::components, reporter: kafka_harness::reporter },
+        System::RabbitMq => {
+            BrokerHarness { components: rabbitmq_harness::components, reporter: rabbitmq_harness::reporter }
+        }
+        System::ActiveMq => {
+            BrokerHarness { components: activemq_harness::components, reporter: activemq_harness::reporter }
+        }
+    }
+}
+
 /// Returns the components for one run of `plan`.
 pub(crate) fn components(plan: &Plan) -> Components {
-    let of_cluster = match plan.system {
-        _ if !plan.has_cluster() => Vec::new(),
-        System::Kafka => kafka_harness::components(plan),
-        System::RabbitMq => rabbitmq_harness::components(plan),
-        System::ActiveMq => activemq_harness::components(plan),
-    };
+    let of_cluster = if plan.has_cluster() { (harness_of(plan.system).components)(plan) } else { Vec::new() };
     of_cluster.into_iter().chain(program_harness::components(plan)).collect()
 }
 
-/// Renders the tables of topics, producers, consumers, latencies, errors, groups, fates, oracles and violations.
-pub fn tables(record: &RunRecord, summary: &Summary) -> String {
-    // A record does not name its system.
-    let reporter = if summary.queues.is_empty() { kafka_harness::reporter() } else { rabbitmq_harness::reporter() };
-    harness::conclude::tables::render(&*reporter, record, summary)
+/// The source of the tables of a run on this system.
+pub(crate) fn reporter(system: Option<System>) -> Box<dyn Reporter> {
+    match system {
+        None => Box::new(WithoutCluster),
+        Some(system) => (harness_of(system).reporter)(),
+    }
 }
 
 /// The first event that reached `mark` in a full trace.

@@ -1,14 +1,12 @@
 //! Prepares the original broker of a plan, which may take a simulation of its own.
 
-use harness::options::RunOptions;
 use original::{NewOriginal, Prepared};
 use outcome::{OriginalRecord, Verdict};
 use plan::Plan;
-use trace::Mode;
 
 use crate::retry::repeat;
-use crate::run::conclude;
-use crate::{RunError, RunRequest};
+use crate::simulated::simulate;
+use crate::{Outcome, RunError, RunRequest};
 
 /// Checks that the plan's original broker can run it, and fills the cache for that release. Every run does this too, so
 /// a caller needs it only to get the errors early, or before it starts several runs at once. Returns what the run's record
@@ -27,9 +25,9 @@ pub(crate) fn prepare(plan: &Plan) -> Result<Option<Prepared>, RunError> {
 
 /// Runs a plan that only exercises a release.
 fn train(plan: &Plan, new: NewOriginal) -> Result<(), String> {
-    let options = RunOptions { trace: Mode::None, ..RunOptions::default() };
-    let simulated = repeat(|retries| RunRequest::new(plan, &options).simulate(Some(&new), retries));
-    let record = conclude(plan, &options, simulated.map_err(|error| error.to_string())?.0.recording).outcome.record;
+    let request = RunRequest::default();
+    let simulated = repeat(|retries| simulate(plan, &request, Some(&new), retries));
+    let record = Outcome::conclude(plan, &request, simulated.map_err(|error| error.to_string())?.0.recording).record;
     let error = record.checks.decisive().filter(|_| record.verdict == Verdict::Error);
     error.map_or(Ok(()), |check| Err(check.reason.clone()))
 }

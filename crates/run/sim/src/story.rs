@@ -3,17 +3,11 @@
 use harness::conclude::{new_digest, title};
 use harness::judge::initial_state;
 use plan::Plan;
-use state::Digest;
 use state::story::Story;
 use trace::Event;
 
-/// Renders the [`typed_story`] as text.
-pub fn story(plan: &Plan, events: &[Event]) -> Digest {
-    typed_story(plan, events).to_digest()
-}
-
 /// Builds the story from a full trace. The closing lines are missing, since only the run itself can produce them.
-pub fn typed_story(plan: &Plan, events: &[Event]) -> Story {
+pub fn story(plan: &Plan, events: &[Event]) -> Story {
     let mut digest = new_digest(plan);
     let mut state = initial_state(plan);
     for event in events {

@@ -113,7 +113,7 @@ impl<'a> SweepRuns<'a> {
         if report.fails_at_start() && limits.stop() {
             errln!("note: {} fails regardless of faults, so no further seed is started", programs::subject(plan));
         }
-        if let Some(signature) = report.record.signature() {
+        if let Some(signature) = report.outcome.record.signature() {
             let (number, signatures) = self.count_failure(signature);
             if number == 1 && signatures <= MAX_EXPLAINED_SIGNATURES {
                 fixes::complete(worker, plan, &mut report, None, *timeout);
@@ -122,11 +122,11 @@ impl<'a> SweepRuns<'a> {
                 item.again.strip_prefix("odradek ").unwrap_or(&item.again).clone_into(&mut explanation.command);
             }
             let is_early = number <= MAX_TRACES_PER_SIGNATURE;
-            let adds_trace = is_early && report.record.verdict == Verdict::Fail && !report.fails_at_start();
+            let adds_trace = is_early && report.outcome.record.verdict == Verdict::Fail && !report.fails_at_start();
             let location = Location::below(out, &plan.name, job.variant, plan.seed, source.clone());
             let location = location.continued(&item.continuations).among_others(out, &plan.to_toml(), *name_is_taken);
             worker.keep(&job, &mut report, &location, adds_trace)?;
-            if !(report.record.incomplete && self.options.allows_incomplete) {
+            if !(report.outcome.record.incomplete && self.options.allows_incomplete) {
                 limits.on_failure();
             }
         } else if item.seed.is_multiple_of(RECHECK_EVERY) {
@@ -144,10 +144,10 @@ impl<'a> SweepRuns<'a> {
             extent: Extent::clone(extent),
             position: Some(item.position),
             name_is_taken: *name_is_taken,
-            queue_flag: QueueFlag::of(report.system()),
-            system: Some(report.system),
+            queue_flag: QueueFlag::of(report.outcome.system),
+            system: Some(results::system::stored_name(report.outcome.system).into()),
             same: report.same,
-            measures: report.measures,
+            measures: report.outcome.measures,
             programs: summary.or(plan.has_processes().then(ProgramSummary::default)),
             installed: None,
             states: None,
@@ -155,14 +155,14 @@ impl<'a> SweepRuns<'a> {
             is_stopping: Some(limits.is_reached()),
             invalid_files: Vec::new(),
             is_withdrawn: false,
-            warnings: report.warnings,
-            explanation: if report.record.verdict == Verdict::Pass { None } else { report.explanation },
-            record: report.record,
+            warnings: report.outcome.warnings,
+            explanation: if report.outcome.record.verdict == Verdict::Pass { None } else { report.explanation },
+            record: report.outcome.record,
         };
         Ok(Finished {
             line,
             installed,
-            coverage: report.coverage.unwrap_or_default(),
+            coverage: report.outcome.coverage.unwrap_or_default(),
             rests_on_cache: report.rests_on_cache,
         })
     }

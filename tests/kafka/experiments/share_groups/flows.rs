@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use outcome::{Outcome, Verdict};
+use outcome::Verdict;
+use sim::Outcome;
 use trace::{EventKind, Name, Partition};
 
 use super::{CASE, assert_within};

@@ -21,6 +21,7 @@ use std::rc::Rc;
 pub use activemq_broker::{OPENWIRE_PORT, STOMP_PORT, amqp_framing};
 pub use activemq_openwire::CONNECTOR_OPTIONS as OPENWIRE_OPTIONS;
 use harness::component::Component;
+use harness::conclude::Reporter;
 use harness::context::{Listener, RunContext};
 use harness::judge::{Fold, Judge};
 use host::BoxFuture;
@@ -38,6 +39,11 @@ pub use self::marks::ActiveMqMarks;
 /// The components of a plan on ActiveMQ, except its programs and stubs.
 pub fn components(plan: &Plan) -> Vec<Rc<dyn Component>> {
     queue_harness::components(plan, &ActiveMq)
+}
+
+/// The source of the tables of a run on ActiveMQ.
+pub fn reporter() -> Box<dyn Reporter> {
+    queue_harness::reporter(&ActiveMq)
 }
 
 /// The size of a socket's buffers, in bytes. ActiveMQ and its Java client request 64 KiB, which Linux doubles. The rest makes up for

@@ -4,7 +4,7 @@ mod recovery;
 
 use std::fmt;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use trace::Name;
 
 pub use self::recovery::RecoverySpec;
@@ -51,7 +51,7 @@ impl Tombstones {
 }
 
 /// The statistics of one consumer group.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct GroupRow {
     /// The `group.id`.
     pub group: Name,
@@ -72,7 +72,7 @@ pub struct GroupRow {
 }
 
 /// Why a transaction was aborted.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum AbortReason {
     /// The coordinator aborted the transaction after this `transaction.timeout.ms`.
     TimedOut(i32),

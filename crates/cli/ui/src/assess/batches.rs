@@ -51,7 +51,7 @@ fn run_one(worker: &mut Worker, Run { scenario, seed }: &Run) -> Result<RunResul
     let plan = plan(scenario, *seed).map_err(|error| broken(error.to_string()))?;
     let report = worker.run(&Job::new(&plan, RUN_TIMEOUT)).map_err(|error| broken(error.to_string()))?;
     match report.error {
-        None => Ok(RunResult { record: report.record, services: report.services }),
+        None => Ok(RunResult { record: report.outcome.record, services: report.outcome.services }),
         Some(WorkerError::TooLarge(reason)) => Err(Error::Unsupported(format!("{reason}; raise `ulimit -v`"))),
         Some(error) => Err(broken(error.to_string())),
     }

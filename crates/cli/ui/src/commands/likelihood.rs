@@ -109,7 +109,7 @@ fn measure(
     let plans: Vec<Plan> = instants.iter().flat_map(|at| tails_at(*at, true).chain(tails_at(*at, false))).collect();
     let fails = |worker: &mut Worker, plan: &Plan| {
         let report = worker.run(&Job::new(plan, timeout));
-        report.map(|it| it.record.violations.iter().any(|violation| violation.signature == signature))
+        report.map(|report| report.outcome.record.violations.iter().any(|violation| violation.signature == signature))
     };
     let (mut throttle, mut done) = (LineThrottle::new(), 0);
     let failed = pool.map(&plans, fails, || {

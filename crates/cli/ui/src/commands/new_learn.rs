@@ -186,7 +186,7 @@ fn refused_addresses(plan: &Plan, report: &Report) -> Vec<String> {
     lists.flatten().filter_map(|it| it.as_str().map(str::to_owned)).collect()
 }
 
-fn result_of(Report { record, inventory, programs, .. }: Report) -> RunResult {
+fn result_of(Report { outcome: sim::Outcome { record, inventory, .. }, programs, .. }: Report) -> RunResult {
     let missed = record.checks.iter().filter(|check| check.required && check.result != CheckResult::Held);
     // A run that has ended early has one reason for all its checks.
     let has_ended_early = record.conclusion() == Conclusion::Error || runner::programs::fails_at_start(&record);

@@ -47,11 +47,11 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
     let Some(recorded) = recorded else {
         let report = report?.finished()?;
         crate::screens::result::screen(&report, false).print()?;
-        writeln!(out, "fingerprint {}; there is no recorded run to compare with", report.record.fingerprint)?;
-        return Ok(report.record.verdict.into());
+        writeln!(out, "fingerprint {}; there is no recorded run to compare with", report.outcome.record.fingerprint)?;
+        return Ok(report.outcome.record.verdict.into());
     };
     // A hang or an abort may be the recorded result, so compare it too.
-    let replayed = report?.record;
+    let replayed = report?.outcome.record;
     // Verdicts of older builds lack the commit, but their traces have it.
     let commit_from_trace = || Some(input::partial_trace(&what.join(TRACE)).ok()?.0.commit);
     let commit = recorded.commit.clone().or_else(commit_from_trace).unwrap_or_else(|| "unknown".to_owned());
@@ -119,7 +119,7 @@ pub fn run_traced(job: &Job<'_>) -> Result<(RunRecord, Vec<trace::Event>), CliEr
     let folder = temp_folder()?;
     let file = folder.path().join(TRACE);
     let report = Worker::default().run(&job.traced(file.clone()))?.finished()?;
-    Ok((report.record, input::trace(&file)?.1))
+    Ok((report.outcome.record, input::trace(&file)?.1))
 }
 
 /// Creates a temporary folder that is removed on drop.

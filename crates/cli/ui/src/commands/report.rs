@@ -104,7 +104,7 @@ pub(super) fn write_run(
         explanation: runner::directory::read_verdict(directory)?.and_then(|verdict| verdict.explanation).as_ref(),
         system: cluster_system(&plan),
         intent: &plan.intent,
-        story: has_trace.then(|| sim::typed_story(&plan, &events)),
+        story: has_trace.then(|| sim::story(&plan, &events)),
         digest: &digest,
         output: &programs::output::with_exact_times(programs::output::read(directory)?, &events),
         lanes,

@@ -136,7 +136,7 @@ struct FinishedRun {
 
 impl FinishedRun {
     fn conclusion(&self) -> Conclusion {
-        self.report.record.conclusion()
+        self.report.outcome.record.conclusion()
     }
 }
 
@@ -164,7 +164,10 @@ fn next_commands(arguments: &Run, path: &Path, case: &Case, done: &FinishedRun) 
     if !arguments.verbose {
         commands.push(("more", format!("{} --verbose", done.again)));
     }
-    if done.report.record.violations.is_empty() && done.conclusion() == Conclusion::Pass && !is_standard_input(path) {
+    if done.report.outcome.record.violations.is_empty()
+        && done.conclusion() == Conclusion::Pass
+        && !is_standard_input(path)
+    {
         if crash_points::check(plan).is_ok() {
             let variant = arguments.variants.variant.as_deref();
             commands.push(("steps", crash_points_command(path, &arguments.changes, variant)));
@@ -177,7 +180,7 @@ fn next_commands(arguments: &Run, path: &Path, case: &Case, done: &FinishedRun) 
     if arguments.trace != TraceMode::None {
         commands.extend(trace_commands(&done.report, &directory));
     }
-    if done.conclusion() != Conclusion::Fail || programs::fails_at_start(&done.report.record) {
+    if done.conclusion() != Conclusion::Fail || programs::fails_at_start(&done.report.outcome.record) {
         return commands;
     }
     if plan.has_processes() || !plan.stubs.is_empty() {
@@ -213,24 +216,25 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<C
         screen.blank();
         let mut rows = results::variants::Rows::default();
         for (case, done) in variants.iter().zip(&done) {
-            rows.add(&done.report.record, cluster_system(&case.plan), done.report.measures.as_ref());
+            rows.add(&done.report.outcome.record, cluster_system(&case.plan), done.report.outcome.measures.as_ref());
         }
         if variants[0].job().is_measured {
             compare_systems(&mut screen, &rows.finish());
         } else if let Some(system) = variants.iter().find_map(|case| cluster_system(&case.plan)) {
             compare_settings(&mut screen, system, &rows.finish(), &done, arguments.verbose);
         }
-        for Report { record, warnings, .. } in done.iter().map(|done| &done.report) {
+        for sim::Outcome { record, warnings, .. } in done.iter().map(|done| &done.report.outcome) {
             result::warnings(&mut screen, &format!("{}: ", record.variant.as_deref().unwrap_or_default()), warnings);
         }
-        let unchecked = done.iter().filter_map(|done| runner::warnings::describe_unchecked(&done.report.record));
+        let unchecked =
+            done.iter().filter_map(|done| runner::warnings::describe_unchecked(&done.report.outcome.record));
         for line in unchecked.collect::<sorted::Set<_>>() {
             screen.paragraph(Style::new(), "", &line);
             screen.blank();
         }
         add_programs(&mut screen, &done);
         for report in done.iter().map(|done| &done.report) {
-            let prefix = format!("{}: ", report.record.variant.as_deref().unwrap_or_default());
+            let prefix = format!("{}: ", report.outcome.record.variant.as_deref().unwrap_or_default());
             result::verdict(&mut screen, &prefix, report, true, arguments.verbose);
         }
         screen.blank();
@@ -250,7 +254,7 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<C
 /// Adds the warnings of the variants' programs, and their last lines for each variant that failed.
 fn add_programs(screen: &mut Screen, done: &[FinishedRun]) {
     let mut warnings = results::programs::Warnings::default();
-    for Report { record, programs, .. } in done.iter().map(|done| &done.report) {
+    for Report { outcome: sim::Outcome { record, .. }, programs, .. } in done.iter().map(|done| &done.report) {
         let Some(programs) = programs else { continue };
         warnings.merge(&programs.summary.warnings);
         let prefix = format!("{}: ", record.variant.as_deref().unwrap_or_default());
@@ -276,7 +280,7 @@ fn compare_settings(
     done: &[FinishedRun],
     verbose: bool,
 ) {
-    let records: Vec<&RunRecord> = done.iter().map(|done| &done.report.record).collect();
+    let records: Vec<&RunRecord> = done.iter().map(|done| &done.report.outcome.record).collect();
     screen.table(&variants::render_single_seed(system, rows));
     result::note_missing_confirms(screen, done.iter().map(|done| &done.report));
     screen.blank();
@@ -326,7 +330,7 @@ fn run_case(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> 
     let name = variant.as_ref().map_or(plan.name.clone(), |variant| format!("{}/{variant}", plan.name));
     let worker = &mut Worker::default();
     let mut report = worker.run_with_display(&job, format!("{name} seed {}", plan.seed))?.finished()?;
-    if report.record.conclusion() == Conclusion::Fail {
+    if report.outcome.record.conclusion() == Conclusion::Fail {
         let source = if variant.is_none() { read_source(path, &arguments.changes) } else { None };
         let source = source.as_ref().map(|(name, text)| (name.as_str(), text.as_str()));
         fixes::complete(worker, plan, &mut report, source, job.timeout);
@@ -366,8 +370,8 @@ pub(super) fn trace_commands(report: &Report, directory: &str) -> Vec<(&'static 
 
 /// Returns the main violation and its number in the trace, unless a ring trace dropped it.
 fn traced_violation(report: &Report) -> Option<(usize, &ViolationRecord)> {
-    let (number, violation) = main_violation(&report.record)?;
-    let dropped = report.record.violations.len().saturating_sub(report.traced_violations);
+    let (number, violation) = main_violation(&report.outcome.record)?;
+    let dropped = report.outcome.record.violations.len().saturating_sub(report.traced_violations);
     (number > dropped).then(|| (number - dropped, violation))
 }
 
@@ -386,7 +390,7 @@ mod tests {
             ..one.clone()
         };
         record.violations = expected.iter().enumerate().map(violation).collect();
-        Report { traced_violations, ..Report::new(&crate::input::examples::plan(), record) }
+        Report { traced_violations, ..Report::of_record(&crate::input::examples::plan(), record) }
     }
 
     #[test]

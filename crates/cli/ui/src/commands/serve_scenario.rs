@@ -7,9 +7,6 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::{Duration, Instant};
 
-use harness::options::RunOptions;
-use harness::progress::Progress;
-use outcome::Outcome;
 use plan::Plan;
 use runner::directory::{DIGEST, Draft};
 use runner::error::CliError;
@@ -17,7 +14,7 @@ use runner::progress::RunProgress;
 use runner::report::main_violation;
 use runner::trace_spool::SpoolWriter;
 use runner::{Report, Status, directory, programs, shell_quote};
-use state::story::Story;
+use sim::{Outcome, RunRequest};
 use tempfile::TempDir;
 use trace::Mode;
 
@@ -61,19 +58,15 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
     let writer =
         (!traces.is_empty()).then(|| SpoolWriter::start(&data.path, &plan)).transpose().map_err(spool_error)?;
     let sink = writer.as_ref().map(SpoolWriter::sink);
-    let options = RunOptions {
+    let request = RunRequest {
+        world: sim::World::real(&data.path),
         trace: if sink.is_some() { Mode::Full } else { Mode::None },
         variant: arguments.variant.clone(),
         again: format!("odradek serve --scenario {selection}"),
-        progress: Progress::default(),
+        sink,
+        ..RunRequest::default()
     };
-    let mut story = Story::default();
-    let run = || -> Result<Outcome, sim::RunError> {
-        let (outcome, of_run) = sim::run_plan_on_sockets_with_story(&plan, &options, &data.path, sink)?;
-        story = of_run;
-        Ok(outcome)
-    };
-    let mut outcome = run_in_real_time(&plan, &options, run)?;
+    let mut outcome = run_in_real_time(&plan, request, |request| sim::run(&plan, request))?;
     let left_out = outcome::Checks::left_out(&written, &plan, &|_| "only a simulation can inject it".into());
     outcome.record.checks.extend(left_out.iter().cloned().map(outcome::CheckRecord::optional));
     if let Some(spool) = writer.map(SpoolWriter::finish).transpose().map_err(spool_error)? {
@@ -83,11 +76,12 @@ pub fn serve_scenario(path: &Path, arguments: &Serve) -> Result<Status, CliError
     }
     let record = directory::record_line(&outcome.record, None, &[])?;
     draft.map(|draft| draft.save_outcome(&plan, &outcome)).transpose()?;
+    let status = outcome.record.verdict.into();
     match arguments.json {
         true => output::stdout().write_all(record.as_bytes())?,
-        false => screen(arguments, &plan, &outcome, story, &data, &format!("run {selection}")).print()?,
+        false => screen(arguments, &plan, outcome, &data, &format!("run {selection}")).print()?,
     }
-    Ok(outcome.record.verdict.into())
+    Ok(status)
 }
 
 /// Loads a scenario. If it has variants and no default, one must be named, because each takes minutes in real time.
@@ -111,31 +105,32 @@ pub(super) fn load_one_variant(
 /// Calls `run`, which runs the plan in real time, and shows its progress.
 pub(super) fn run_in_real_time<E: Display + Send>(
     plan: &Plan,
-    options: &RunOptions,
-    run: impl FnOnce() -> Result<Outcome, E> + Send,
+    request: RunRequest,
+    run: impl FnOnce(RunRequest) -> Result<Outcome, E> + Send,
 ) -> Result<Outcome, CliError> {
     let started = Instant::now();
     let progress = RunProgress::real_time(format!("{} seed {}", plan.name, plan.seed), plan);
-    let outcome = run_with_progress(progress, options, run)?;
+    let outcome = run_with_progress(progress, request, run)?;
     let mut outcome = outcome.map_err(|error| CliError::broken(format!("error: {error}")))?;
     outcome.record.wall_seconds = started.elapsed().as_secs_f64();
     Ok(outcome)
 }
 
-/// Calls `run` on another thread, and shows the time that it reports to `options`.
+/// Calls `run` on another thread, and shows the time that it reports to `request`.
 pub(super) fn run_with_progress<T: Send>(
     mut progress: RunProgress,
-    options: &RunOptions,
-    run: impl FnOnce() -> T + Send,
+    request: RunRequest,
+    run: impl FnOnce(RunRequest) -> T + Send,
 ) -> Result<T, CliError> {
+    let reached = request.progress.clone();
     let result = std::thread::scope(|scope| {
         let (running, ended) = channel::<()>();
         let run = scope.spawn(move || {
             let _running = running;
-            run()
+            run(request)
         });
         while let Err(RecvTimeoutError::Timeout) = ended.recv_timeout(PROGRESS_INTERVAL) {
-            progress.reached(runner::Reached::of(&options.progress));
+            progress.reached(runner::Reached::of(&reached));
         }
         run.join()
     });
@@ -184,8 +179,10 @@ pub(super) fn clean_up_when_interrupted(data: &DataFolder) -> Result<(), CliErro
     Ok(())
 }
 
-fn screen(arguments: &Serve, plan: &Plan, outcome: &Outcome, story: Story, data: &DataFolder, again: &str) -> Screen {
-    let mut screen = result::screen(&Report::of(plan, outcome, story), arguments.verbose);
+fn screen(arguments: &Serve, plan: &Plan, outcome: Outcome, data: &DataFolder, again: &str) -> Screen {
+    let report = Report::new(plan, outcome);
+    let outcome = &report.outcome;
+    let mut screen = result::screen(&report, arguments.verbose);
     let (program, seed) = (program(), outcome.record.seed);
     if data.temporary.is_none() {
         result::command(&mut screen, "data", &shell_quote(&data.path.display().to_string()));

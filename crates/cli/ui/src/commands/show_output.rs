@@ -61,5 +61,5 @@ fn read(arguments: &Show) -> Result<(Vec<Entry>, Vec<Printed>), CliError> {
         return Ok((Vec::new(), stored.unwrap_or_else(|| events.iter().filter_map(Printed::of_event).collect())));
     }
     // The trace has the exact times, by which a line is placed before or after an entry of the story.
-    Ok((story::entries_of(&sim::typed_story(&plan, &events)), output::with_exact_times(stored, &events)))
+    Ok((story::entries_of(&sim::story(&plan, &events)), output::with_exact_times(stored, &events)))
 }

@@ -141,7 +141,7 @@ fn refuse_failure_at_start(plan: &plan::Plan, record: &outcome::RunRecord) -> Re
 }
 
 fn first_signature(plan: &plan::Plan, arguments: &Shrink) -> Result<String, CliError> {
-    let record = Worker::default().run(&Job::new(plan, timeout(plan, arguments)))?.record;
+    let record = Worker::default().run(&Job::new(plan, timeout(plan, arguments)))?.outcome.record;
     refuse_failure_at_start(plan, &record)?;
     let passes = || CliError::input(format!("error: {} passes: there is nothing to shrink", arguments.what.display()));
     record.signature().ok_or_else(passes)
@@ -161,6 +161,6 @@ fn write_run(
     // The failure being shrunk may itself be a hang or an abort.
     let mut report = Worker::default().run(&job)?;
     let left_out = Checks::left_out(written, plan, &|_| "the failure does not need it".into());
-    report.record.checks.extend(left_out.iter().cloned().map(CheckRecord::optional));
+    report.outcome.record.checks.extend(left_out.iter().cloned().map(CheckRecord::optional));
     draft.save(plan, &report, location).map(|_| report)
 }

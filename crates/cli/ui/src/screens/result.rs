@@ -18,29 +18,29 @@ use crate::report::story::{Entry, Kind};
 /// Renders everything up to and including the verdict. `verbose` adds the detailed tables, the fingerprint and the evidence.
 pub fn screen(report: &Report, verbose: bool) -> Screen {
     let mut screen = Screen::default();
-    screen.paragraph(Style::new().bold(), "", &report.title);
+    screen.paragraph(Style::new().bold(), "", &report.outcome.story.title);
     screen.blank();
     story(&mut screen, report, verbose);
-    if !report.record.callers.is_empty() {
+    if !report.outcome.record.callers.is_empty() {
         let mut table = Columns::new(&CallerRecord::HEADERS, 1);
-        report.record.callers.iter().for_each(|(name, caller)| table.add(caller.cells(name)));
+        report.outcome.record.callers.iter().for_each(|(name, caller)| table.add(caller.cells(name)));
         screen.table(&table.render_to_fit());
         screen.blank();
     }
-    if let Some(system) = report.system().filter(|_| !report.services.is_empty()) {
-        screen.table(&services(&report.services, system));
+    if let Some(system) = report.outcome.system.filter(|_| !report.outcome.services.is_empty()) {
+        screen.table(&services(&report.outcome.services, system));
         note_missing_confirms(&mut screen, [report]);
         screen.blank();
     }
-    if !report.record.flows.is_empty() {
+    if !report.outcome.record.flows.is_empty() {
         let mut table = Columns::new(&FlowRecord::HEADERS, 1);
-        report.record.flows.iter().for_each(|flow| table.add(flow.cells()));
+        report.outcome.record.flows.iter().for_each(|flow| table.add(flow.cells()));
         screen.table(&table.render_to_fit());
         screen.blank();
     }
     // The story has the waits of a run that passes.
     let has_lasting_harm = report.explanation.as_ref().is_some_and(|explanation| explanation.total.is_some());
-    let is_explained = has_lasting_harm || !report.record.violations.is_empty();
+    let is_explained = has_lasting_harm || !report.outcome.record.violations.is_empty();
     let cause = report.explanation.as_ref().map_or("", |explanation| explanation.cause.as_str());
     let repeats_cause = |why: &str| is_explained && cause.contains(why);
     let details = if verbose { details(report) } else { remarks(report, repeats_cause) };
@@ -50,16 +50,19 @@ pub fn screen(report: &Report, verbose: bool) -> Screen {
     }
     // The verdict explains the first check that is missing, and a failure may be the cause of all.
     match verbose {
-        true => checks(&mut screen, report.record.checks.iter()),
-        false => checks(&mut screen, report.record.checks.missing().skip(1).filter(|_| report.record.incomplete)),
+        true => checks(&mut screen, report.outcome.record.checks.iter()),
+        false => checks(
+            &mut screen,
+            report.outcome.record.checks.missing().skip(1).filter(|_| report.outcome.record.incomplete),
+        ),
     }
-    warnings(&mut screen, "", &report.warnings);
+    warnings(&mut screen, "", &report.outcome.warnings);
     if let Some(programs) = &report.programs {
         program_warnings(&mut screen, &programs.summary.warnings);
         last_lines(&mut screen, "", &programs.summary.last_lines);
     }
-    if verbose && report.record.verdict == Verdict::Fail && report.explanation.is_some() {
-        screen.paragraph(Style::new(), "evidence: ", &report.record.reason);
+    if verbose && report.outcome.record.verdict == Verdict::Fail && report.explanation.is_some() {
+        screen.paragraph(Style::new(), "evidence: ", &report.outcome.record.reason);
         screen.blank();
     }
     verdict(&mut screen, "", report, is_explained, verbose);
@@ -107,7 +110,7 @@ pub fn last_lines(screen: &mut Screen, prefix: &str, lines: &[String]) {
 
 /// Adds the verdict line after `prefix`. With `is_explained`, the cause and the fix of the run's harm follow.
 pub fn verdict(screen: &mut Screen, prefix: &str, report: &Report, is_explained: bool, is_verbose: bool) {
-    let record = &report.record;
+    let record = &report.outcome.record;
     let colour = match record.verdict {
         Verdict::Pass if record.violations.is_empty() && record.records.lost == 0 => AnsiColor::Green,
         Verdict::Pass => AnsiColor::Yellow,
@@ -132,7 +135,7 @@ pub fn verdict(screen: &mut Screen, prefix: &str, report: &Report, is_explained:
 
 /// The verdict with the size of the harm, or else with its reason.
 pub fn verdict_line(report: &Report) -> String {
-    let record = &report.record;
+    let record = &report.outcome.record;
     match (&report.explanation, record.verdict) {
         (Some(explanation), Verdict::Fail) => format!("FAIL: {}.", explanation.harm),
         (Some(explanation), Verdict::Pass) if !record.violations.is_empty() => {
@@ -146,7 +149,7 @@ pub fn verdict_line(report: &Report) -> String {
 /// Explains the column `confirmed` or `accepted` if a producer in one of these runs waits for no response.
 pub fn note_missing_confirms<'a>(screen: &mut Screen, reports: impl IntoIterator<Item = &'a Report>) {
     let note_of =
-        |report: &Report| Profile::of(report.system()?).missing_confirms_note.filter(|_| report.lacks_confirms);
+        |report: &Report| Profile::of(report.outcome.system?).missing_confirms_note.filter(|_| report.lacks_confirms);
     if let Some(note) = reports.into_iter().find_map(note_of) {
         screen.paragraph(Style::new(), "", note);
     }
@@ -159,7 +162,7 @@ pub fn command(screen: &mut Screen, label: &str, command: &str) {
 
 fn story(screen: &mut Screen, report: &Report, is_verbose: bool) {
     let mut shortened: Set<&str> = Set::default();
-    let lines = figures::story::lines(&report.story);
+    let lines = figures::story::lines(&report.outcome.story);
     let has_fault = lines.iter().any(|line| matches!(line.statement, Statement::FaultBegan(_)));
     let first_in_chaos = lines.iter().position(|line| has_fault && line.at >= report.chaos_start);
     for (index, line) in lines.iter().enumerate() {
@@ -198,7 +201,7 @@ fn is_in_verdict(report: &Report, oracle: &str, summary: &str, is_verbose: bool)
         return verdict_line(report).contains(&format!("{oracle}: {summary}"));
     };
     // Each violation of a flow or of a condition is a harm of its own.
-    let has_one_harm = explanation.total.is_some() && report.record.flows.is_empty();
+    let has_one_harm = explanation.total.is_some() && report.outcome.record.flows.is_empty();
     let is_counted = has_one_harm && plan::Signature(&explanation.signature).oracle() == oracle;
     explanation.cause.contains(summary) || (is_counted && !is_verbose)
 }
@@ -243,9 +246,9 @@ fn service_cells(row: &ServiceRow) -> Vec<Option<String>> {
 /// Lists the reasons for failed, aborted and missed records, and the signatures of violations. Empty for a clean run.
 /// A reason for which `is_shown_below` holds is left out.
 fn remarks(report: &Report, is_shown_below: impl Fn(&str) -> bool) -> Vec<String> {
-    let record = &report.record;
-    let mut lines = report.system().map_or_else(Vec::new, |system| record_remarks(record, system));
-    let causes = report.story.fates.iter().filter_map(|fate| fate.cause.as_deref());
+    let record = &report.outcome.record;
+    let mut lines = report.outcome.system.map_or_else(Vec::new, |system| record_remarks(record, system));
+    let causes = report.outcome.story.fates.iter().filter_map(|fate| fate.cause.as_deref());
     if let Some(shown) = causes.into_iter().find(|cause| is_shown_below(cause))
         && let Some(index) = lines.iter().position(|line| line.ends_with(shown))
     {
@@ -281,12 +284,13 @@ fn record_remarks(record: &RunRecord, system: plan::System) -> Vec<String> {
 }
 
 fn details(report: &Report) -> Vec<String> {
-    let RunRecord { simulated_seconds, wall_seconds, events, fingerprint, .. } = &report.record;
+    let RunRecord { simulated_seconds, wall_seconds, events, fingerprint, .. } = &report.outcome.record;
     let cost = match fingerprint.as_str() {
         "" => format!("{simulated_seconds:.1} s on real sockets, {events} events; such a run has no fingerprint"),
         _ => format!(
             "{simulated_seconds:.1} s simulated in {wall_seconds:.2} s, {events} events, fingerprint {fingerprint}"
         ),
     };
-    report.tables.lines().map(str::to_owned).chain([String::new(), cost]).collect()
+    let tables = if report.error.is_some() { String::new() } else { report.outcome.tables() };
+    tables.lines().map(str::to_owned).chain([String::new(), cost]).collect()
 }

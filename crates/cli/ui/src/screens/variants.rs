@@ -58,7 +58,7 @@ pub fn reader_tables(reports: &[&runner::Report], verbose: bool) -> Vec<String> 
     let mut latencies = Columns::new(header, 1);
     let mut groups =
         Columns::new(&["variant", "group", "generations a minute", "done twice", "without owner: max", "sum"], 2);
-    for (record, services) in reports.iter().map(|report| (&report.record, &report.services)) {
+    for (record, services) in reports.iter().map(|report| (&report.outcome.record, &report.outcome.services)) {
         let latency = &record.send_to_poll_ms;
         let consumers = services.iter().filter(|row| matches!(row.activity, outcome::Activity::Consumes { .. }));
         let longest_wait = consumers.map(|row| row.longest_wait_ns as f64 / 1e6).fold(latency.max, f64::max);
@@ -80,7 +80,7 @@ pub fn reader_tables(reports: &[&runner::Report], verbose: bool) -> Vec<String> 
             ]);
         }
     }
-    let has_groups = reports.iter().any(|report| !report.record.groups.is_empty());
+    let has_groups = reports.iter().any(|report| !report.outcome.record.groups.is_empty());
     [latencies.render_to_fit()].into_iter().chain(has_groups.then(|| groups.render_to_fit())).collect()
 }
 

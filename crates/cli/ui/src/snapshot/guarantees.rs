@@ -20,14 +20,14 @@ pub fn lines(plan: &Plan, report: &Report) -> Vec<String> {
             !it.starts_with(KNOWN_DIFFERENCE)
         }
     };
-    let of_run = report.warnings.iter().map(|warning| &warning.signature).filter(is_stable).cloned();
+    let of_run = report.outcome.warnings.iter().map(|warning| &warning.signature).filter(is_stable).cloned();
     // The warnings about a program's command name paths of the machine.
     let of_plan = scenario::warnings(plan).into_iter().map(|warning| warning.message);
     let of_plan = of_plan.filter(|text| plan.all_programs().all(|program| !text.contains(&program.dir)));
     let warnings = BTreeSet::from_iter(of_plan.chain(of_run))
         .into_iter()
         .map(|text| format!("warning: {}", state::one_line(&text)));
-    [Guarantees::HEADING.to_owned()].into_iter().chain(report.guarantees.lines()).chain(warnings).collect()
+    [Guarantees::HEADING.to_owned()].into_iter().chain(report.outcome.guarantees.lines()).chain(warnings).collect()
 }
 
 /// Describes each guarantee that is weaker in the current text.

@@ -15,7 +15,7 @@ use plan::Plan;
 use runner::Report;
 use runner::error::CliError;
 use scenario::Scenario;
-use sim::DetailedOutcome;
+use sim::Outcome;
 
 use self::file::Comparison;
 use self::project::{Subject, VerdictOnly};
@@ -31,10 +31,9 @@ pub fn has_only_drawn_faults(scenario: &Scenario, plan: &Plan) -> bool {
 ///
 /// # Errors
 /// The difference, or the reason why the files cannot be used.
-pub fn check(file: &Path, folder: Option<&Path>, plan: &Plan, run: &DetailedOutcome) -> Result<(), String> {
-    let mut report = Report::of(plan, &run.outcome, run.story.clone());
-    report.warnings.extend(run.warnings.iter().cloned().map(Into::into));
-    match find_difference(file, folder, report.record.variant.as_deref(), text::render(plan, &report)) {
+pub fn check(file: &Path, folder: Option<&Path>, plan: &Plan, run: &Outcome) -> Result<(), String> {
+    let report = Report::new(plan, run.clone());
+    match find_difference(file, folder, report.outcome.record.variant.as_deref(), text::render(plan, &report)) {
         Ok(None) => Ok(()),
         Ok(Some(difference)) => Err(difference),
         Err(error) => Err(error.to_string()),

@@ -16,17 +16,17 @@ const WAIT_FACTOR: u64 = 2;
 
 /// Returns the text of a run's snapshot.
 pub fn render(plan: &Plan, report: &Report) -> String {
-    let mut lines = digest_lines(plan, &report.story);
+    let mut lines = digest_lines(plan, &report.outcome.story);
     let wait_factor = if plan.has_processes() { programs::WAIT_FACTOR } else { WAIT_FACTOR };
-    lines.extend(report.services.iter().filter_map(|row| service_line(row, wait_factor)));
-    lines.extend(report.record.callers.iter().map(|(name, caller)| {
+    lines.extend(report.outcome.services.iter().filter_map(|row| service_line(row, wait_factor)));
+    lines.extend(report.outcome.record.callers.iter().map(|(name, caller)| {
         format!("{name} calls: longest wait {}", wait_range((caller.longest_wait_seconds * 1e9) as u64, wait_factor))
     }));
-    lines.extend(report.record.flows.iter().map(super::flows::line));
-    lines.extend(report.record.flows.iter().filter_map(super::flows::output_line));
-    lines.extend(missing_checks(&report.record.checks));
+    lines.extend(report.outcome.record.flows.iter().map(super::flows::line));
+    lines.extend(report.outcome.record.flows.iter().filter_map(super::flows::output_line));
+    lines.extend(missing_checks(&report.outcome.record.checks));
     lines.extend(super::guarantees::lines(plan, report));
-    lines.push(report.record.conclusion().label().to_owned());
+    lines.push(report.outcome.record.conclusion().label().to_owned());
     printable(&lines.join("\n"))
 }
 

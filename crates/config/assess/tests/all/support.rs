@@ -15,9 +15,8 @@ impl Runner for SerialRunner {
             let parsed = Scenario::parse(&scenario.name, &scenario.text, &Default::default())
                 .unwrap_or_else(|error| panic!("{error}"));
             let plan = parsed.resolve(*seed, None).unwrap_or_else(|error| panic!("{error}"));
-            let options =
-                harness::options::RunOptions { trace: trace::Mode::None, ..harness::options::RunOptions::default() };
-            let outcome = sim::run_plan(&plan, &options).unwrap_or_else(|error| panic!("{error}"));
+            let request = sim::RunRequest { trace: trace::Mode::None, ..sim::RunRequest::default() };
+            let outcome = sim::run(&plan, request).unwrap_or_else(|error| panic!("{error}"));
             RunResult { record: outcome.record, services: outcome.services }
         };
         Ok(runs.iter().map(run).collect())

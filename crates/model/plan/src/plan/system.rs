@@ -3,7 +3,7 @@
 use std::fmt;
 
 /// A kind of broker: `[cluster] system`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum System {
     /// Apache Kafka, with ZooKeeper or KRaft.
     #[default]

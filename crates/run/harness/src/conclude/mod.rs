@@ -1,6 +1,6 @@
 //! Concludes a run from its plan and its [`Recording`]: the checks, the verdict, the warnings and the tables.
 //!
-//! All functions here are pure. `final_checks` makes the checks that need the whole run, and [`conclude`] builds the outcome.
+//! All functions here are pure. `final_checks` makes the checks that need the whole run, and [`conclude`] builds the results.
 
 mod checks;
 mod exemptions;
@@ -23,14 +23,16 @@ mod vacuous_checks;
 pub mod verdict;
 pub mod warnings;
 
+use std::borrow::Borrow;
 use std::collections::BTreeMap;
 
 use judge::{Finding, GroupRow, OracleReport, RecordCounts, Summary, TopicRow};
 use outcome::{
-    CheckKind, CheckRecord, Conclusion, ErrorRecord, GroupRecord, OracleRecord, Outcome, Percentiles, Records,
-    RunRecord, Verdict, ViolationRecord,
+    CheckKind, CheckRecord, Conclusion, ErrorRecord, GroupRecord, OracleRecord, Percentiles, Records, RunRecord,
+    ServiceRow, Verdict, ViolationRecord,
 };
 use plan::Plan;
+use serde::{Deserialize, Serialize};
 use sorted::Map;
 use state::story::{ClosingLine, Story};
 
@@ -40,12 +42,10 @@ pub(crate) use self::extension::SettleRecord;
 pub use self::recording::{Abort, ComponentRecords, Recording};
 pub(crate) use self::recording::{Effect, ServiceRecords, is_drawn};
 pub use self::recovery::{CallerHistory, is_allowed};
-pub use self::reporter::Reporter;
-pub(crate) use self::reporter::WithoutCluster;
+pub use self::reporter::{Reporter, WithoutCluster};
 pub use self::title::{abbreviate, new_digest, title};
 pub use self::warnings::differences::{Evidence, Influence, KnownDifference};
 use crate::judge::JudgeResults;
-use crate::options::RunOptions;
 use crate::topology::Topology;
 
 /// The kind of broker of a run, as far as its conclusion depends on it.
@@ -57,19 +57,32 @@ pub struct Subject<'a> {
     pub reporter: &'a dyn Reporter,
 }
 
-/// The outcome of a run, with the story that its digest renders.
+/// The results that follow from a [`Recording`].
 pub struct Concluded {
-    /// The verdict, the digest and the events.
-    pub outcome: Outcome,
-    /// The typed lines of the digest.
+    /// The verdict and the counts.
+    pub record: RunRecord,
+    /// The run's notable events.
     pub story: Story,
+    /// `None` if the run ended before its final read.
+    pub counts: Option<Counts>,
+    /// The record counts of each service and topic.
+    pub services: Vec<ServiceRow>,
+}
+
+/// The data of the detailed tables, besides the run's record.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Counts {
+    /// The rows of topics, clients, groups and queues.
+    pub summary: Summary,
+    /// The oracles that do not apply to the run's programs.
+    pub not_applicable: Vec<String>,
 }
 
 /// The value of [`RunRecord::schema`].
 const RECORD_SCHEMA: u32 = 1;
 
-/// Decides the verdict and assembles the outcome.
-pub fn conclude(plan: &Plan, subject: Subject<'_>, options: &RunOptions, recording: Recording) -> Concluded {
+/// Decides the verdict and assembles the record and the story.
+pub fn conclude(plan: &Plan, subject: Subject<'_>, variant: Option<&str>, recording: Recording) -> Concluded {
     let Subject { cluster, reporter } = subject;
     let mut summary = recording.results.tally.summary();
     let violations = violations(plan, &recording);
@@ -88,7 +101,7 @@ pub fn conclude(plan: &Plan, subject: Subject<'_>, options: &RunOptions, recordi
         kind: "run".into(),
         schema: RECORD_SCHEMA,
         scenario: plan.name.clone(),
-        variant: options.variant.clone(),
+        variant: variant.map(str::to_owned),
         seed: plan.seed,
         schedule_seed: plan.schedule_seed,
         verdict: checks.conclusion().verdict(),
@@ -117,31 +130,26 @@ pub fn conclude(plan: &Plan, subject: Subject<'_>, options: &RunOptions, recordi
         events: recording.event_count,
         simulated_seconds: recording.simulated_ns as f64 / 1e9,
         wall_seconds: 0.0,
-        again: options.again.clone(),
+        again: String::new(),
     };
     let closing_lines = if is_aborted {
         vec![ClosingLine::Verdict(record.reason.clone())]
     } else {
         closing_lines(plan, reporter, &record, &summary, &recording.results)
     };
-    let not_judging = not_applicable(&recording.results).into_iter().chain(not_checked(&record));
-    let not_applicable: String = not_judging.map(|line| format!("\n{line}\n")).collect();
     let mut story = recording.results.digest.finish_story(&recording.results.state);
     story.title = title(plan, reporter, record.variant.as_deref(), record.original.as_ref());
     story.closing = closing_lines;
     story.fates = record_fates::summaries(&recording.results.fates);
     story.likely_cause.clone_from(&recording.components.likely_cause);
-    let digest = story.to_digest();
     if is_aborted {
-        let tables = "The run ended before the final read, so it has no counts.\n".into();
-        let outcome = Outcome { tables, services: Vec::new(), record, digest, events: recording.events };
-        return Concluded { outcome, story };
+        return Concluded { record, story, counts: None, services: Vec::new() };
     }
     let services = cluster.map_or_else(Vec::new, |cluster| {
         service_rows::rows(plan, cluster, &recording.results.tally, &summary, &recording.results.fates)
     });
-    let tables = tables::render(reporter, &record, &summary) + &not_applicable;
-    Concluded { outcome: Outcome { tables, services, record, digest, events: recording.events }, story }
+    let not_applicable = recording.results.not_applicable.into_iter().map(str::to_owned).collect();
+    Concluded { record, story, counts: Some(Counts { summary, not_applicable }), services }
 }
 
 fn records(counts: &RecordCounts) -> Records {
@@ -256,7 +264,7 @@ fn closing_lines(
     lines.extend(record_fates::digest(&results.fates));
     lines.extend(record.excused.iter().map(|exemption| ClosingLine::Result(format!("excused  {exemption}"))));
     lines.push(ClosingLine::Coverage(coverage_line(record)));
-    lines.extend(not_applicable(results).map(ClosingLine::Coverage));
+    lines.extend(not_applicable(&results.not_applicable).map(ClosingLine::Coverage));
     lines.extend(not_checked(record).map(ClosingLine::Coverage));
     lines.push(ClosingLine::Verdict(match record.verdict {
         Verdict::Pass => "PASS".into(),
@@ -266,8 +274,8 @@ fn closing_lines(
 }
 
 /// Lists the oracles that do not apply to the run's programs, if there are any.
-fn not_applicable(results: &JudgeResults) -> Option<String> {
-    (!results.not_applicable.is_empty()).then(|| format!("not applicable: {}", results.not_applicable.join(", ")))
+fn not_applicable<S: Borrow<str>>(oracles: &[S]) -> Option<String> {
+    (!oracles.is_empty()).then(|| format!("not applicable: {}", oracles.join(", ")))
 }
 
 /// Lists the checks that an original broker does not allow, if there are any.

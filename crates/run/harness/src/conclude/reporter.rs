@@ -53,7 +53,7 @@ pub trait Reporter {
 }
 
 /// Words the result of a run that has only programs and stubs.
-pub(crate) struct WithoutCluster;
+pub struct WithoutCluster;
 
 impl Reporter for WithoutCluster {
     fn title(&self, plan: &Plan) -> String {

@@ -8,12 +8,12 @@ use plan::Terms;
 use state::Columns;
 use trace::Name;
 
-use super::{Reporter, record_fates};
+use super::{Counts, Reporter, not_applicable, not_checked, record_fates};
 use crate::topology::Wording;
 
 /// Renders the reporter's tables, and those of the oracles, the exemptions and the violations.
-pub fn render(reporter: &dyn Reporter, record: &RunRecord, summary: &Summary) -> String {
-    let mut text = reporter.tables(record, summary);
+pub fn render(reporter: &dyn Reporter, record: &RunRecord, counts: &Counts) -> String {
+    let mut text = reporter.tables(record, &counts.summary);
     // A run with neither a cluster nor a flow has no table.
     if !(text.is_empty() && record.oracles.is_empty()) {
         text += &oracles(record);
@@ -21,7 +21,11 @@ pub fn render(reporter: &dyn Reporter, record: &RunRecord, summary: &Summary) ->
     for exemption in &record.excused {
         text += &format!("\nexcused: {exemption}\n");
     }
-    text + &violation_lines(&record.violations)
+    text += &violation_lines(&record.violations);
+    for line in not_applicable(&counts.not_applicable).into_iter().chain(not_checked(record)) {
+        text += &format!("\n{line}\n");
+    }
+    text
 }
 
 /// Renders the tables that every cluster has: counts, latencies, consumers, errors, groups and fates. The cluster's

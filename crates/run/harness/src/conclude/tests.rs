@@ -10,9 +10,7 @@ fn conclude_with(change: impl FnOnce(&mut Recording)) -> RunRecord {
     let mut folds = Folds::new(&plan, Default::default(), new_digest(&plan), Vec::new(), Default::default());
     let mut recording = Recording::new(folds.take_results(&plan));
     change(&mut recording);
-    conclude(&plan, Subject { cluster: None, reporter: &WithoutCluster }, &RunOptions::default(), recording)
-        .outcome
-        .record
+    conclude(&plan, Subject { cluster: None, reporter: &WithoutCluster }, None, recording).record
 }
 
 #[test]

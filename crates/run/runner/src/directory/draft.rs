@@ -83,7 +83,7 @@ impl Draft {
             None => self.write(PLAN, &stored_plan(plan, source))?,
         }
         if report.error.is_none() {
-            self.write(DIGEST, &report.digest)?;
+            self.write(DIGEST, &report.outcome.digest().render(false))?;
         }
         let verdict = location.verdict(report)?;
         self.write(VERDICT, &verdict)?;
@@ -91,9 +91,9 @@ impl Draft {
     }
 
     /// Like [`Draft::save`], for a run in this process, whose directory belongs to no scenario.
-    pub fn save_outcome(self, plan: &Plan, outcome: &outcome::Outcome) -> Result<(), CliError> {
+    pub fn save_outcome(self, plan: &Plan, outcome: &sim::Outcome) -> Result<(), CliError> {
         self.write(PLAN, &stored_plan(plan, None))?;
-        self.write(DIGEST, &plan.masker().hide(outcome.digest.render(false)))?;
+        self.write(DIGEST, &plan.masker().hide(outcome.digest().render(false)))?;
         self.write(VERDICT, &super::record_line(&outcome.record, None, &[])?)?;
         self.commit()
     }

@@ -122,7 +122,7 @@ impl Location {
     /// Returns the content of `verdict.json` for a run in this location.
     pub(super) fn verdict(&self, report: &Report) -> Result<String, CliError> {
         let directory = self.default_directory.is_some().then(|| self.directory.clone());
-        let file = verdict_file(&report.record, report.measures, &report.warnings);
+        let file = verdict_file(&report.outcome.record, report.outcome.measures, &report.outcome.warnings);
         let explanation = report.explanation.clone();
         end_line(VerdictFile { explanation, source: Some(self.source.clone()), directory, ..file }.to_json())
     }

@@ -20,7 +20,6 @@ use std::time::{Duration, Instant};
 use processes::BaseCheckout;
 use rustix::process::{Pid, Signal, kill_process};
 use serde::{Deserialize, Serialize};
-use sim::cache::CacheUsage;
 use sim::retries::{Attempt, Retry, repeat};
 use trace::Mode;
 
@@ -123,7 +122,7 @@ impl Worker {
                 Err(error) => pass.finish(Err(error)),
             }
         })?;
-        Ok(Report { retries, total_cpu_seconds, ..report })
+        Ok(Report { outcome: sim::Outcome { retries, ..report.outcome }, total_cpu_seconds, ..report })
     }
 
     /// Like [`Worker::run`], and shows the run's progress on standard error after `label`.
@@ -151,12 +150,13 @@ impl Worker {
             }
             Ok(Attempt::Break(report)) => *report,
             Err(WorkerError::Program(message)) => return Err(CliError::input(format!("error: {message}"))),
-            Err(error) => {
-                Report { error: Some(error.clone()), ..Report::new(pass.job.plan, error_record(&pass.job, &error)) }
-            }
+            Err(error) => Report {
+                error: Some(error.clone()),
+                ..Report::of_record(pass.job.plan, error_record(&pass.job, &error))
+            },
         };
         self.process = Some(process).filter(|process| report.error.is_none() && process.runs < MAX_RUNS_PER_PROCESS);
-        report.warnings.extend(pass.job.warning.clone());
+        report.outcome.warnings.extend(pass.job.warning.clone());
         Ok(Attempt::Break(report))
     }
 }

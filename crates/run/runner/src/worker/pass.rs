@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use outcome::Conclusion;
-use sim::cache::CacheUsage;
+use program_harness::CacheUsage;
 use sim::retries::{Attempt, Retry};
 
 use crate::checkpoints::{CacheFolder, Decision};
@@ -48,7 +48,11 @@ impl<'a> Pass<'a> {
         }
         let cache = self.consult_cache(result.as_ref().ok())?;
         let worked = result.as_ref().ok().filter(|report| report.error.is_none() && !report.fails_at_start());
-        match decide(cache, worked.map(|report| report.record.conclusion()), self.job.full_settle_trace.is_some()) {
+        match decide(
+            cache,
+            worked.map(|report| report.outcome.record.conclusion()),
+            self.job.full_settle_trace.is_some(),
+        ) {
             Some(retry) => Ok(Attempt::Continue(retry)),
             None => Ok(Attempt::Break(Report { rests_on_cache: cache == Decision::Unconfirmed, ..result? })),
         }
@@ -58,7 +62,7 @@ impl<'a> Pass<'a> {
     fn consult_cache(&mut self, report: Option<&Report>) -> Result<Decision, CliError> {
         let Some(checkpoints) = self.job.checkpoints else { return Ok(Decision::Confirmed) };
         let finished = report.filter(|report| report.error.is_none());
-        let fingerprint = finished.map(|report| report.record.fingerprint.clone());
+        let fingerprint = finished.map(|report| report.outcome.record.fingerprint.clone());
         if self.cache.is_none() {
             if let Some(cached) = self.cached.take().filter(|_| report.is_some()) {
                 checkpoints.confirm(cached, fingerprint);

@@ -6,16 +6,14 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant, SystemTime};
 
-use harness::options::{Extras, RunOptions};
+use harness::options::Extras;
 use harness::progress::Progress;
-use outcome::guarantees::Guarantees;
-use plan::Plan;
+use program_harness::Cache;
 use signal_hook::consts::SIGTERM;
 use signal_hook::iterator::Signals;
 use signal_hook::low_level::emulate_default_handler;
-use sim::cache::Cache;
-use sim::retries::Attempt;
-use sim::{DetailedOutcome, References, RunError, RunRequest};
+use sim::retries::{Attempt, attempt};
+use sim::{References, RunError, RunRequest};
 
 use super::{PROGRESS_INTERVAL, Reached, Reply, Request, WorkerError};
 use crate::checkpoints::CacheFolder;
@@ -129,70 +127,59 @@ fn run_job(
     if let Some(message) = crate::memory::refusal(&plan) {
         return Err(WorkerError::TooLarge(message));
     }
-    let options = RunOptions {
-        trace: job.trace,
-        variant: job.variant.clone(),
-        again: job.again.clone(),
-        progress: progress.clone(),
-    };
     let start_writer = |path| Ok((path, SpoolWriter::start(folder_of(path), &plan).map_err(write_error(path))?));
     let writer = job.trace_file.as_deref().map(start_writer).transpose()?;
     let sink = writer.as_ref().map_or_else(discarding_sink, |(_, writer)| writer.sink());
     // A closed pipe means that the parent is gone. The run's programs end with this process.
     let on_progress = |reached| write_reply(&Reply::Reached(reached)).unwrap_or_else(|_| end_with(SIGTERM));
-    let mut request = RunRequest::new(&plan, &options);
-    request.extras = Extras { measures: job.is_measured, coverage: job.has_coverage };
-    (request.sink, request.cache, request.inspection) = (Some(sink), cache.cloned(), job.inspection.clone());
-    request.references = references.clone();
-    let result = with_progress(progress, PROGRESS_INTERVAL, on_progress, move || request.attempt(&job.retries));
+    let request = RunRequest {
+        trace: job.trace,
+        sink: Some(sink),
+        variant: job.variant.clone(),
+        again: job.again.clone(),
+        progress: progress.clone(),
+        extras: Extras { measures: job.is_measured, coverage: job.has_coverage },
+        cache: cache.cloned(),
+        inspection: job.inspection.clone(),
+        references: references.clone(),
+        ..RunRequest::default()
+    };
+    let result = with_progress(progress, PROGRESS_INTERVAL, on_progress, || attempt(&plan, &request, &job.retries));
+    // The spool is complete when its last sink is gone.
+    drop(request);
     let wall_seconds = started.elapsed().as_secs_f64();
     let spool = writer.map(|(path, writer)| (path, writer.finish()));
     let attempt = result.map_err(|error| match error {
         RunError::Program(message) => WorkerError::Program(message),
         other => WorkerError::Runner(other.to_string()),
     })?;
-    let DetailedOutcome {
-        mut outcome,
-        story,
-        measures,
-        programs: log,
-        coverage,
-        consulted_flaws,
-        warnings,
-        inventory,
-        inspected,
-        guarantees,
-        ..
-    } = match attempt {
+    let mut outcome = match attempt {
         Attempt::Continue(retry) => return Ok(Attempt::Continue(retry)),
         Attempt::Break(outcome) => outcome,
     };
     outcome.record.wall_seconds = wall_seconds;
-    programs::files::record(&mut plan, &log, start_time);
+    programs::files::record(&mut plan, &outcome.programs, start_time);
     let mut traced_violations = 0;
     if let Some((path, spool)) = spool {
         let spool = spool.map_err(write_error(path))?;
         spool.copy_to(path, &plan, &outcome).map_err(write_error(path))?;
         traced_violations = spool.violations;
     }
-    let (report, cpu_seconds) = (Report::of(&plan, &outcome, story), cpu::process_seconds() - cpu_before);
+    if !job.has_coverage {
+        outcome.consulted_flaws.clear();
+    }
+    let report = Report::new(&plan, outcome);
+    let cpu_seconds = cpu::process_seconds() - cpu_before;
     let mut report = Report {
-        measures,
-        inspected,
         traced_violations,
-        guarantees: Guarantees::of(&plan, &guarantees),
-        programs: ProgramReport::of(&plan, &outcome.record, &log, start_time),
-        consulted_flaws: consulted_flaws.into_iter().filter(|_| job.has_coverage).map(str::to_owned).collect(),
-        warnings: warnings.into_iter().map(Into::into).collect(),
-        lacks_confirms: report.lacks_confirms || log.lacks_confirms,
+        programs: ProgramReport::of(&plan, &report.outcome.record, &report.outcome.programs, start_time),
         warmup_seconds: progress.warmup_ended().map_or(0.0, |ended| ended.duration_since(started).as_secs_f64()),
         cpu_seconds,
         total_cpu_seconds: cpu_seconds + cpu::children_seconds() - children_seconds,
         ..report
     };
     report.hide_secrets(&plan.masker());
-    // Learning needs the real values, and stores none of them. Coverage has only hashes.
-    Ok(Attempt::Break(Report { inventory, coverage, ..report }))
+    Ok(Attempt::Break(report))
 }
 
 fn write_error(path: &Path) -> impl Fn(io::Error) -> WorkerError {

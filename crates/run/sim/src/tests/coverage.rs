@@ -1,14 +1,14 @@
 //! Tests the abstraction on written events, and its independence from the way in which a run is traced.
 
+use crate::RunRequest;
 use harness::coverage::{Collector, Coverage};
-use harness::options::{Extras, RunOptions};
+use harness::options::Extras;
 use judge::Context;
 use plan::Plan;
 use scenario::Scenario;
 use trace::{BrokerList, Event, EventId, EventKind, Mode, Name, Partition, Phase, StopReason, broker_name};
 
 use crate::assemble::components;
-use crate::run_plan_with_extras;
 
 fn plan() -> Plan {
     // The file is read when the test runs, so that editing it recompiles nothing.
@@ -75,14 +75,17 @@ fn a_fault_on_another_node_is_not_paired_with_an_event() {
 fn coverage_is_equal_in_all_trace_modes_and_leaves_the_fingerprint() {
     let plan = plan();
     let run = |trace, coverage| {
-        let options = RunOptions { trace, ..RunOptions::default() };
-        run_plan_with_extras(&plan, &options, Extras { coverage, ..Extras::default() }).unwrap()
+        let extras = Extras { coverage, ..Extras::default() };
+        crate::run(&plan, RunRequest { trace, extras, ..RunRequest::default() }).unwrap()
     };
     let (plain, batched, traced) = (run(Mode::None, false), run(Mode::None, true), run(Mode::Full, true));
     assert_eq!(plain.coverage, None);
     assert_eq!(batched.coverage, traced.coverage);
     assert!((100..2000).contains(&batched.coverage.unwrap().states.len()));
-    assert_eq!(plain.outcome.record.fingerprint, batched.outcome.record.fingerprint);
-    assert!(plain.consulted_flaws.contains(&"hw-truncation-loss"));
-    assert!(!plain.consulted_flaws.contains(&"concurrent-expirations"), "the cluster has no KRaft controller");
+    assert_eq!(plain.record.fingerprint, batched.record.fingerprint);
+    assert!(plain.consulted_flaws.iter().any(|flaw| flaw == "hw-truncation-loss"));
+    assert!(
+        !plain.consulted_flaws.iter().any(|flaw| flaw == "concurrent-expirations"),
+        "the cluster has no KRaft controller"
+    );
 }

@@ -1,12 +1,11 @@
 //! Whole runs that check the services, the supervisor and the final read.
 
-use harness::options::RunOptions;
+use crate::RunRequest;
+use crate::{Outcome, RunError};
 use harness::services::user::UserServices;
-use outcome::{Outcome, Verdict};
+use outcome::Verdict;
 use scenario::Scenario;
 use trace::{DrainOutcome, EventKind, Mode};
-
-use crate::RunError;
 
 const SHOP: &str = r#"producer = [{ name = "shop", queue = "mail", rate = "5/s" }]"#;
 
@@ -20,7 +19,7 @@ fn plan(tables: &str) -> plan::Plan {
 }
 
 fn run(plan: &plan::Plan) -> Outcome {
-    crate::run_plan(plan, &RunOptions { trace: Mode::Full, ..RunOptions::default() }).unwrap()
+    crate::run(plan, RunRequest { trace: Mode::Full, ..RunRequest::default() }).unwrap()
 }
 
 fn run_passing(tables: &str) -> Outcome {
@@ -40,7 +39,7 @@ fn a_run_has_the_same_fingerprint_and_marks_with_and_without_a_trace() {
         consumer = [{ name = "mailer", queues = ["mail"], fails = "20%" }]
         fault = [{ when = "acked(mail) >= 15", kind = "crash", node = "leader(mail)", down = "2s" }]"#,
     );
-    let (traced, batched) = (run(&plan).record, crate::run_plan(&plan, &RunOptions::default()).unwrap().record);
+    let (traced, batched) = (run(&plan).record, crate::run(&plan, RunRequest::default()).unwrap().record);
     assert_eq!((&traced.fingerprint, &traced.marks), (&batched.fingerprint, &batched.marks));
     assert!(traced.marks.contains_key("leader-changed") && traced.marks.contains_key("redelivered"), "{traced:?}");
 }
@@ -116,6 +115,7 @@ fn a_refused_declaration_is_an_error_with_the_brokers_text_and_no_violation() {
 fn a_user_service_is_refused() {
     let mut user_services = UserServices::default();
     user_services.services.insert("shop".into(), std::sync::Arc::new(|_| Box::pin(async {})));
-    let result = crate::run_plan_with(&plan(r#"queue = [{ name = "mail" }]"#), &RunOptions::default(), &user_services);
+    let result =
+        crate::run(&plan(r#"queue = [{ name = "mail" }]"#), RunRequest { user_services, ..Default::default() });
     assert!(matches!(result, Err(RunError::NeedsKafka(service)) if service == "shop"));
 }

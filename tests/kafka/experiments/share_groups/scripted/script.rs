@@ -9,10 +9,9 @@ use std::time::Duration;
 use client::{
     AcknowledgeError, AcknowledgeType, Producer, ProducerConfig, Record, ShareConfig, ShareConsumer, ShareRecord,
 };
-use harness::options::RunOptions;
 use harness::services::user::UserServices;
 use host::{Address, Host, Time};
-use outcome::Outcome;
+use sim::{Outcome, RunRequest};
 use trace::{Mode, Name};
 
 pub const EXPLICIT: (&str, &str) = ("share.acknowledgement.mode", "explicit");
@@ -33,8 +32,8 @@ pub fn run(set: &[&str], script: impl AsyncFn(Clients) + Copy + Send + Sync + 's
         })
     });
     services.services.insert("m".into(), entry_point);
-    let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-    let outcome = sim::run_plan_with(&plan, &options, &services).unwrap_or_else(|error| panic!("{error}"));
+    let request = RunRequest { trace: Mode::Full, user_services: services, ..RunRequest::default() };
+    let outcome = sim::run(&plan, request).unwrap_or_else(|error| panic!("{error}"));
     assert_eq!(finished.load(Ordering::Relaxed), plan.consumers[0].count as usize, "{}", outcome.record.reason);
     outcome
 }

@@ -6,10 +6,10 @@ mod simulated;
 use std::path::Path;
 
 use confirm::{Cluster, Comparison, ConfirmError, RealPlan};
-use harness::options::RunOptions;
 use plan::Plan;
 use runner::error::CliError;
 use runner::{Status, programs};
+use sim::RunRequest;
 use trace::Mode;
 
 use super::serve::INTERRUPTED;
@@ -58,8 +58,8 @@ pub fn confirm(arguments: &Confirm) -> Result<Status, CliError> {
         errln!("the answer will be \"not comparable\"; running the rest of the plan");
     }
     let cluster = Cluster::start(&real, &installation, &data.path, &|line| errln!("{line}")).map_err(broken)?;
-    let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
-    let theirs = run_in_real_time(&real.plan, &options, || cluster.run(&options))?;
+    let request = RunRequest { trace: Mode::Full, ..RunRequest::default() };
+    let theirs = run_in_real_time(&real.plan, request, |request| cluster.run(request))?;
     let comparison = Comparison::new(&real, &ours, &theirs);
     report::print(arguments, &plan, installation.version(), &comparison, [&ours, &theirs])
 }

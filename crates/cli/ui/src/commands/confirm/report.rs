@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::io::Write;
 
 use confirm::{Answer, Comparison};
-use outcome::Outcome;
 use plan::Plan;
 use runner::Status;
 use runner::error::CliError;
 use runner::files::lines::json_line;
 use serde::Serialize;
+use sim::Outcome;
 
 use crate::arguments::Confirm;
 use crate::output;
@@ -147,7 +147,7 @@ impl<'a> Record<'a> {
 mod tests {
     use std::path::Path;
 
-    use harness::options::RunOptions;
+    use sim::RunRequest;
     use trace::Mode;
 
     use super::*;
@@ -178,7 +178,7 @@ mod tests {
         let (sample, _) = output.split_once("```").unwrap();
         let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../scenarios/acks-one-loses.toml");
         let mut plan = input::plan(Path::new(file)).unwrap();
-        let outcome = sim::run_plan(&plan, &RunOptions { trace: Mode::Full, ..RunOptions::default() }).unwrap();
+        let outcome = sim::run(&plan, RunRequest { trace: Mode::Full, ..RunRequest::default() }).unwrap();
         let mut rows = confirm::compare(&plan, &outcome, &outcome);
         for (row, line) in rows.iter_mut().zip(sample.lines().skip(1)) {
             row.theirs = line.rsplit("  ").next().unwrap().trim().to_owned();

@@ -3,14 +3,13 @@
 use std::path::Path;
 
 use confirm::{Comparison, ConfirmError, RealPlan};
-use harness::options::RunOptions;
-use outcome::Outcome;
 use plan::Plan;
 use runner::Status;
 use runner::directory::Draft;
 use runner::error::CliError;
 use runner::progress::RunProgress;
 use runner::trace_spool::SpoolWriter;
+use sim::{Outcome, RunRequest};
 use trace::Mode;
 
 use super::report;
@@ -36,12 +35,11 @@ pub fn confirm(arguments: &Confirm, mut plan: Plan) -> Result<Status, CliError> 
     for obstacle in &real.left_out {
         errln!("not in both runs: {obstacle}");
     }
-    let options = RunOptions { trace: Mode::Full, ..RunOptions::default() };
+    let request = RunRequest { trace: Mode::Full, ..RunRequest::default() };
     let progress = RunProgress::new(format!("{} seed {}", plan.name, plan.seed), &plan);
-    let run = || sim::run_plan_with_warnings(&real.plan, &options, &Default::default());
-    let (theirs, warnings) = run_with_progress(progress, &options, run)??;
+    let theirs = run_with_progress(progress, request, |request| sim::run(&real.plan, request))??;
     let mut comparison = Comparison::new(&real, &ours, &theirs);
-    let limits = warnings.iter().filter(|warning| warning.signature.starts_with("unchecked/"));
+    let limits = theirs.warnings.iter().filter(|warning| warning.signature.starts_with("unchecked/"));
     comparison.notes.extend(limits.map(|warning| warning.message.clone()));
     for (draft, (plan, outcome)) in drafts.into_iter().zip([(&built_in, &ours), (&real.plan, &theirs)]) {
         save(draft, plan, outcome)?;

@@ -187,8 +187,10 @@ impl Reviewer<'_> {
         if first[0].fails_at_start() && !first[1].fails_at_start() {
             let output = first[0].programs.iter().flat_map(|programs| &programs.summary.last_lines);
             let last_line = output.last().map(|line| format!(" Its last output: {}", line.trim())).unwrap_or_default();
-            let reason =
-                format!("the base does not start: {}.{last_line}", first[0].record.reason.trim_end_matches('.'));
+            let reason = format!(
+                "the base does not start: {}.{last_line}",
+                first[0].outcome.record.reason.trim_end_matches('.')
+            );
             return Ok(TestReview::not_compared(new, &reason));
         }
         let read = [0, 1].map(|index| ReadFiles::of(&sides[index].plan, &first[index]));
@@ -207,7 +209,7 @@ impl Reviewer<'_> {
         }
         let mut rows =
             review::weaker_tests(&old.scenario, &new.scenario, [&sides[0].plan, &sides[1].plan], new.is_crash_points);
-        rows.extend(review::changed_outputs(&first[0].record.flows, &first[1].record.flows));
+        rows.extend(review::changed_outputs(&first[0].outcome.record.flows, &first[1].outcome.record.flows));
         if rows.is_empty() && Review::of(&sides[0], &sides[1]).judgement() == Judgement::Same {
             return Ok(test);
         }
@@ -224,7 +226,7 @@ impl Reviewer<'_> {
                 figures::text::counted(seeds, "seed")
             );
             for (index, report) in self.run(&runs)?.iter().enumerate() {
-                sides[index % 2].runs.push(Figures::of(&report.record));
+                sides[index % 2].runs.push(Figures::of(&report.outcome.record));
             }
         }
         test.review = Review::of(&sides[0], &sides[1]).with(rows);
@@ -302,7 +304,7 @@ fn resolve(case: &Case, seed: u64) -> Result<Plan, CliError> {
 fn side(case: &Case, report: &Report) -> Result<Side, CliError> {
     let with_hashes =
         report.programs.as_ref().map(|programs| scenario::parse_plan("plan.toml", &programs.plan)).transpose()?;
-    let mut side = Side::new(with_hashes.unwrap_or_else(|| case.plan.clone()), report.guarantees.clone());
-    side.runs.push(Figures::of(&report.record));
+    let mut side = Side::new(with_hashes.unwrap_or_else(|| case.plan.clone()), report.outcome.guarantees.clone());
+    side.runs.push(Figures::of(&report.outcome.record));
     Ok(side)
 }

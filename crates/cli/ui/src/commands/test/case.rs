@@ -51,18 +51,18 @@ fn judge(
     result: &mut TestResult,
 ) -> Result<(), CliError> {
     let report = worker.run(job)?;
-    result.reason = report.record.verdict_line();
-    result.wall_seconds = report.record.wall_seconds;
-    result.set_checks(&report.record.checks, arguments.allow_incomplete);
+    result.reason = report.outcome.record.verdict_line();
+    result.wall_seconds = report.outcome.record.wall_seconds;
+    result.set_checks(&report.outcome.record.checks, arguments.allow_incomplete);
     let mut report = match &report.error {
         None | Some(WorkerError::TooLarge(_)) => report.finished()?,
         Some(error) => return Err(CliError::broken(format!("error: {error}"))),
     };
-    if report.record.conclusion() == outcome::Conclusion::Fail {
+    if report.outcome.record.conclusion() == outcome::Conclusion::Fail {
         fixes::complete(worker, &case.plan, &mut report, None, job.timeout);
         result.explanation.clone_from(&report.explanation);
     }
-    result.remark = crate::report::story::outcome(&report.record).describe_flows();
+    result.remark = crate::report::story::outcome(&report.outcome.record).describe_flows();
     result.output = report.programs.iter().flat_map(|programs| programs.summary.last_lines.clone()).collect();
     compare(case, || text::render(&case.plan, &report), arguments, result)?;
     // The result stands even if the run cannot be kept, as in a read-only checkout.

@@ -14,8 +14,8 @@ use std::sync::Arc;
 use host::real::RealWorld;
 use original::activemq::observable;
 pub use original::activemq::release;
-use outcome::Outcome;
 use plan::{Condition, Fault, Plan};
+use sim::Outcome;
 use trace::Event;
 
 use self::release::ActiveMq;

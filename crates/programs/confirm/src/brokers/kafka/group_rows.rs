@@ -1,7 +1,7 @@
 //! Compares what the members of consumer groups (KIP-848) and share groups received in the two runs.
 
-use outcome::Outcome;
 use plan::Plan;
+use sim::Outcome;
 use sorted::{Map, Set};
 use trace::{Event, EventKind, GroupType, Name, Partition};
 

@@ -17,8 +17,8 @@ use std::sync::Arc;
 use host::real::RealWorld;
 pub use original::kafka::release;
 use original::kafka::{groups, observable, properties};
-use outcome::Outcome;
 use plan::{Condition, Plan};
+use sim::Outcome;
 use trace::{Event, EventKind};
 
 use self::release::Kafka;

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use outcome::Outcome;
 use plan::Plan;
+use sim::Outcome;
 use trace::{Event, EventKind, Partition};
 
 use super::outage::startup_seconds;

@@ -1,7 +1,7 @@
 //! Finds the differences between two runs on a queue broker that chance or a slow machine has caused.
 
-use outcome::Outcome;
 use plan::Plan;
+use sim::Outcome;
 use trace::{Event, EventKind, Name, broker_id};
 
 use super::Labels;

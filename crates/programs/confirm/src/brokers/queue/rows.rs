@@ -1,7 +1,7 @@
 //! Compares the outages and the counts of messages in the two runs.
 
-use outcome::Outcome;
 use plan::{Plan, Producer, Queue};
+use sim::Outcome;
 use trace::Event;
 
 use super::Labels;

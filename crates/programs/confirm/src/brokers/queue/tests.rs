@@ -2,8 +2,8 @@
 
 use std::sync::LazyLock;
 
-use outcome::Outcome;
 use plan::Plan;
+use sim::Outcome;
 use trace::{Event, EventKind, Name, broker_name};
 
 use crate::testing::{queue_plan, rabbitmq};

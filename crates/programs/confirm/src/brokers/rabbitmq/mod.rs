@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 use host::real::RealWorld;
 pub use original::rabbitmq::release;
-use outcome::Outcome;
 use plan::{Condition, Plan};
+use sim::Outcome;
 use trace::Event;
 
 use self::release::RabbitMq;

@@ -1,7 +1,7 @@
 //! Compares the leaders of queues and their delivery limits in the two runs.
 
-use outcome::Outcome;
 use plan::{Plan, Queue, QueueType};
+use sim::Outcome;
 use trace::{Event, broker_id};
 
 use super::LABELS;
