@@ -4,13 +4,15 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use toml::{Table, Value};
+
 use crate::support::imports::{Imports, Module};
 use crate::support::{file, root};
 
 /// The folders and modules that belong to one broker.
 const BROKER_FOLDERS: &[&str] = &["kafka", "kafka.rs", "rdkafka", "rabbitmq", "rabbitmq.rs", "activemq", "activemq.rs"];
-/// The crates that assemble the brokers' harnesses and oracles.
-const ASSEMBLING: &[&str] = &["crates/run/sim", "crates/check/oracle"];
+/// The crates that assemble the brokers' harnesses.
+const ASSEMBLING: &[&str] = &["crates/run/sim"];
 /// The most lines of shared code that may name or test the system. Each crate chooses a broker's table in one place.
 const MAX_BRANCHES: usize = 40;
 /// The most files of a layered crate that may import from each other in a cycle.
@@ -171,6 +173,49 @@ fn every_ignored_test_is_run_by_a_script_of_ci() {
             assert!(is_known && !is_unit_test, "{}: see \"Slow tests\" in tests/README.md: {next}", path.display());
         }
     }
+}
+
+/// The folders of the workspace's crates that the crate in `folder` needs for its build, directly or not.
+fn dependencies(folder: &str) -> BTreeSet<String> {
+    let manifest =
+        |folder: &str| fs::read_to_string(file(folder).join("Cargo.toml")).unwrap().parse::<Table>().unwrap();
+    let workspace = manifest(".");
+    let folder_of = |name: &str| workspace["workspace"]["dependencies"].get(name)?.get("path")?.as_str();
+    let mut found = BTreeSet::new();
+    let mut unread = vec![folder];
+    while let Some(folder) = unread.pop() {
+        let manifest = manifest(folder);
+        let targets = manifest.get("target").and_then(Value::as_table).into_iter().flat_map(Table::values);
+        let sections = targets.filter_map(Value::as_table).chain([&manifest]);
+        for table in sections.filter_map(|section| section.get("dependencies")?.as_table()) {
+            let folders = table.keys().filter_map(|name| folder_of(name));
+            unread.extend(folders.filter(|folder| found.insert((*folder).to_owned())));
+        }
+    }
+    found
+}
+
+#[test]
+fn the_generic_harness_depends_on_no_oracle_of_a_broker() {
+    let found = dependencies("crates/run/harness");
+    assert!(found.contains("crates/check/judge"), "{found:?}");
+    assert!(!found.iter().any(|folder| folder.ends_with("/oracle")), "{found:?}");
+}
+
+#[test]
+fn the_harness_of_kafka_does_not_depend_on_the_tracer() {
+    let found = dependencies("crates/brokers/kafka/harness");
+    assert!(found.contains("crates/check/flows"), "{found:?}");
+    assert!(!found.contains("crates/programs/harness") && !found.contains("crates/programs/tracer"), "{found:?}");
+}
+
+#[test]
+fn neither_the_reader_of_scenarios_nor_the_app_depends_on_the_encoders() {
+    for folder in ["crates/model/scenario", "crates/visualizer"] {
+        let found = dependencies(folder);
+        assert!(found.contains("crates/model/plan") && !found.contains("crates/base/formats"), "{folder}: {found:?}");
+    }
+    assert!(dependencies("crates/cli").contains("crates/base/formats"));
 }
 
 /// Asserts that a crate has exactly these top-level modules, and that each imports only from those before it.

@@ -1,13 +1,10 @@
 //! The interfaces that the judge and the tally of every kind of cluster have.
-//!
-//! A judge gets the events of a run through a method of its own type, so that no event is dispatched dynamically.
 
 use std::any::Any;
-use std::panic::{RefUnwindSafe, UnwindSafe};
 
 use plan::Plan;
 use sorted::Set;
-use trace::{Event, Name, Partition};
+use trace::{Event, EventRange, Name, Partition};
 
 use crate::{ChangedBody, Context, EndOfRun, FateRow, Finding, LivenessExemption, OracleReport, OracleStats, Summary};
 
@@ -48,6 +45,9 @@ pub trait ClusterJudge {
     /// Adds evidence for [`ClusterJudge::finish`]. Only the consumers of queues compare bodies.
     fn add_changed_body(&mut self, _delivery: ChangedBody) {}
 
+    /// Checks the next events of the run together, and appends their violations to `findings`, ordered by oracle.
+    fn observe_range(&mut self, range: EventRange<'_>, findings: &mut Vec<Finding>);
+
     /// Runs the end-of-run checks, and appends their violations to `findings`.
     fn finish(&mut self, end: &EndOfRun, findings: &mut Vec<Finding>);
 
@@ -84,8 +84,9 @@ fn is_applicable(report: &OracleReport, context: &Context) -> bool {
 
 /// The counts, outages and latencies of one cluster's records. Times are in nanoseconds.
 ///
-/// The supertraits are the auto traits of the stable type `Tally`, which holds this one.
-pub trait ClusterTally: Any + Send + Sync + UnwindSafe + RefUnwindSafe {
+/// `state::Blocked` defines when a partition is unavailable to a producer. It measures what producers experience, so an idle
+/// partition is never unavailable.
+pub trait ClusterTally: Any + Send {
     /// Counts the next event of the run.
     fn observe(&mut self, event: &Event);
 
@@ -117,9 +118,22 @@ pub trait ClusterTally: Any + Send + Sync + UnwindSafe + RefUnwindSafe {
     fn describe_retry_order(&self) -> Vec<(Name, String)>;
 }
 
+impl dyn ClusterTally {
+    /// The tally of one kind of cluster, for the questions that only this kind can answer.
+    pub fn downcast<T: ClusterTally>(&self) -> Option<&T> {
+        (self as &dyn Any).downcast_ref()
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_implemented_oracles_have_a_description() {
+        assert!(plan::ORACLES.iter().all(|oracle| crate::describe(oracle.slug).is_some() == oracle.implemented));
+        assert_eq!(crate::describe("int-poll-skip"), None);
+    }
 
     #[test]
     fn every_oracle_that_depends_on_clients_is_implemented() {

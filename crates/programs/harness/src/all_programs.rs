@@ -13,7 +13,7 @@ use processes::Failure;
 use trace::{EventId, Name};
 
 use crate::node::Node;
-use crate::{HasPrograms, Refusal, declarations, disk, listeners, server, warnings};
+use crate::{HasPrograms, declarations, disk, listeners, refusals, server, warnings};
 
 pub(crate) struct AllPrograms;
 
@@ -60,7 +60,7 @@ impl Component for AllPrograms {
     fn record(&self, run: &RunContext, records: &mut ComponentRecords) {
         let log = run.programs().log.borrow();
         (records.indirect_services, records.has_output) = (log.indirect.clone(), !log.lines.is_empty());
-        records.likely_cause = Refusal::describe_first(&log);
+        records.likely_cause = refusals::describe_first(&log);
         let peers = run.state.steps.peers.borrow();
         records.peers =
             peers.iter().map(|(service, peer)| (service.as_str(), harness::topology::service_of(*peer))).collect();

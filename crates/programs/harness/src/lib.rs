@@ -33,7 +33,7 @@ use std::rc::Rc;
 
 use flows::inventory::Inventory;
 use harness::conclude::{Abort, Recording};
-use harness::context::{RunContext, RunState};
+use harness::context::{Processes, Refusal, RunContext, RunState};
 use harness::services::user::UserServices;
 use harness::topology::service_of;
 use host::Host;
@@ -49,7 +49,6 @@ pub use self::declarations::{on_conflict, was_declared};
 pub use self::launch::inherited as inherited_variables;
 use self::node::Node;
 pub use self::prepared::Prepared;
-pub use self::refusals::Refusal;
 use self::routes::{Directory, Route};
 
 /// The number of warnings that a node gets for one kind of problem.
@@ -97,6 +96,26 @@ impl HasPrograms for RunContext {
 
     fn directory(&self) -> &Directory {
         self.programs().directory.get_or_init(|| Directory::new(&self.plan))
+    }
+}
+
+/// Gives the components of clusters access to the processes of this crate.
+pub struct TracedProcesses;
+
+impl Processes for TracedProcesses {
+    fn warn_of_refusal(
+        &self,
+        run: &RunContext,
+        host: &Host,
+        refusal: Refusal,
+        request: &str,
+        cause: EventId,
+    ) -> EventId {
+        refusals::warn(run, host, refusal, request, cause)
+    }
+
+    fn files_in(&self, run: &RunContext, node: Name, directory: &str) -> Option<Vec<(String, u64)>> {
+        self::original::files_in(run, node, directory)
     }
 }
 

@@ -97,6 +97,7 @@ pub(crate) fn simulate(
         let run = RunContext {
             user_services: user_services.into(),
             progress,
+            processes: Some(&program_harness::TracedProcesses),
             reference,
             ..RunContext::new(world.into(), plan)
         };

@@ -1,6 +1,7 @@
 //! Tracks the errors at which clients gave up, and explains each by the Kafka setting behind it.
 
 use harness::topology::nodes_of;
+use kafka_oracle::KafkaTally;
 use plan::Plan;
 use sorted::Map;
 use state::{ClusterState, explain_error};
@@ -97,7 +98,7 @@ impl ClientError {
 
 /// Describes the most frequent error of a topic's writes, with its setting. Prefers a broker error, which explains the
 /// producer's timeouts.
-pub(crate) fn write_error(plan: &Plan, tally: &oracle::Tally, row: &judge::TopicRow) -> Option<String> {
+pub(crate) fn write_error(plan: &Plan, tally: &dyn judge::ClusterTally, row: &judge::TopicRow) -> Option<String> {
     let most_frequent =
         |errors: &Map<Name, u64>| errors.iter().max_by_key(|(_, count)| **count).map(|(error, _)| *error);
     let topic = row.topic.as_str();
@@ -112,7 +113,11 @@ pub(crate) fn write_error(plan: &Plan, tally: &oracle::Tally, row: &judge::Topic
     let versions = plan.topics.iter().filter(|it| it.name == topic).flat_map(|it| plan.versions(it));
     let config = only(versions.map(|it| it.effective_config(&plan.cluster)));
     let describe = |error: Name| match error.as_str() {
-        "INVALID_RECORD" if tally.refused_without_key(row.topic) > 0 => format!("{error} ({MISSING_KEY})"),
+        "INVALID_RECORD"
+            if tally.downcast::<KafkaTally>().is_some_and(|tally| tally.refused_without_key(row.topic) > 0) =>
+        {
+            format!("{error} ({MISSING_KEY})")
+        }
         error => explain_error(error, plan, producer, config.as_ref()),
     };
     match (most_frequent(&row.refusals), most_frequent(&row.failures)) {

@@ -9,7 +9,8 @@ use harness::coverage::AbstractStates;
 use harness::judge::{Fold, Judge};
 use harness::topology::{Topology, Wording, is_reading_member};
 use host::BoxFuture;
-use judge::{Context, FateRow, ScannedReplica};
+use judge::{ClusterJudge, Context, FateRow, ScannedReplica};
+use kafka_oracle::KafkaJudge;
 use plan::{Consumer, Plan, Producer};
 use state::ClusterState;
 use trace::{EventId, Name, QuorumRole, ZabRole, broker_id};
@@ -75,6 +76,10 @@ impl Component for Kafka {
 }
 
 impl Cluster for Kafka {
+    fn new_judge(&self, context: Context, oracles: &[&str]) -> Box<dyn ClusterJudge> {
+        Box::new(KafkaJudge::new(context, oracles))
+    }
+
     fn runs_user_services(&self) -> bool {
         true
     }

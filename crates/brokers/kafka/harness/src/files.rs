@@ -2,7 +2,6 @@
 
 use harness::context::RunContext;
 use plan::Plan;
-use program_harness::original::files_in;
 use trace::Name;
 
 use super::nodes::log_dirs;
@@ -17,11 +16,16 @@ pub(super) fn log_dir_prefixes(plan: &Plan, log_dir: u32) -> Vec<String> {
 
 /// The path and length of the longest segment of a replica.
 pub(super) fn longest_segment(run: &RunContext, node: Name, topic: &str, partition: u32) -> Option<(String, u64)> {
-    let list = if run.has_external_brokers { files_in } else { simulated_segments };
+    let list = if run.has_external_brokers { real_files } else { simulated_segments };
     let mut paths = log_dirs(&run.plan.cluster).into_iter().map(|directory| format!("{directory}/{topic}-{partition}"));
     let (files, directory) = paths.find_map(|path| Some((list(run, node, &path)?, path)))?;
     let segments = files.into_iter().filter(|(name, length)| name.ends_with(".log") && *length > 0);
     segments.max_by_key(|(_, length)| *length).map(|(name, length)| (format!("{directory}/{name}"), length))
+}
+
+/// The names and lengths of the files in a directory of an original broker.
+fn real_files(run: &RunContext, node: Name, directory: &str) -> Option<Vec<(String, u64)>> {
+    run.processes?.files_in(run, node, directory)
 }
 
 /// The names and lengths of the segments in a directory of a simulated disk.

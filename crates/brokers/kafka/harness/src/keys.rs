@@ -2,7 +2,8 @@
 
 use harness::conclude::Recording;
 use harness::topology::service_of;
-use oracle::SplitKeys;
+use judge::ClusterTally;
+use kafka_oracle::{KafkaTally, SplitKeys};
 use outcome::Warning;
 use plan::Plan;
 use trace::Name;
@@ -10,7 +11,8 @@ use trace::Name;
 use crate::client_errors::MISSING_KEY;
 
 pub(super) fn check(plan: &Plan, recording: &Recording) -> Vec<Warning> {
-    let (tally, mut warnings) = (&recording.results.tally, Vec::new());
+    let tally: &KafkaTally = recording.results.tally.downcast().expect("the cluster is Kafka's");
+    let mut warnings = Vec::new();
     let topics: sorted::Set<Name> = tally.written_partitions().iter().map(|partition| partition.topic).collect();
     for topic in topics {
         if let count @ 1.. = tally.refused_without_key(topic) {

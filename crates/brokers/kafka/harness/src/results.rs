@@ -77,7 +77,7 @@ impl Reporter for Kafka {
     fn describe_errors(&self, plan: &Plan, recording: &Recording, summary: &Summary) -> String {
         let clients = recording.results.folds.client_error.clone();
         let mut unwritable = summary.topics.iter().filter(|row| row.records.acked == 0);
-        let writes = unwritable.find_map(|row| client_errors::write_error(plan, &recording.results.tally, row));
+        let writes = unwritable.find_map(|row| client_errors::write_error(plan, &*recording.results.tally, row));
         let is_all_aborted = summary.transactions_begun > 0 && summary.transactions_committed == 0;
         let aborts = aborted(summary).filter(|_| is_all_aborted);
         [clients, writes, aborts].into_iter().flatten().map(|error| format!("; {error}")).collect()

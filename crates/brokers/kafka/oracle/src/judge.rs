@@ -102,25 +102,6 @@ impl KafkaJudge {
         self.world.timing = timing;
     }
 
-    /// Checks the next events of the run together, and appends their violations to `findings`, ordered by oracle.
-    #[inline]
-    pub fn observe_range(&mut self, range: EventRange<'_>, findings: &mut Vec<Finding>) {
-        let kind = &range.first().kind;
-        if let EventKind::RecordSent { .. } = kind {
-            self.dispatch_sent(range, findings);
-        } else if kind.is_judged()
-            || ((self.world.has_recreated_partitions || self.context.core.is_some()) && is_metadata_frame(kind))
-            || (self.context.core.is_some()
-                && matches!(kind, EventKind::ConnectFailed { .. } | EventKind::RequestTimedOut { .. }))
-            || (!self.world.transactions.is_empty() && is_end_txn_arrival(kind))
-            || matches!(kind, EventKind::ProgramWarned { .. } | EventKind::ReleaseStarted { .. })
-        {
-            self.dispatch_other(range, findings);
-        } else {
-            self.world.apply_transport(range.first());
-        }
-    }
-
     /// Records are sent one by one, so this is the most frequent range. It gets its own inlined copy of
     /// [`KafkaJudge::dispatch`], without the other cases.
     fn dispatch_sent(&mut self, range: EventRange<'_>, findings: &mut Vec<Finding>) {
@@ -190,6 +171,23 @@ impl KafkaJudge {
 }
 
 impl ClusterJudge for KafkaJudge {
+    fn observe_range(&mut self, range: EventRange<'_>, findings: &mut Vec<Finding>) {
+        let kind = &range.first().kind;
+        if let EventKind::RecordSent { .. } = kind {
+            self.dispatch_sent(range, findings);
+        } else if kind.is_judged()
+            || ((self.world.has_recreated_partitions || self.context.core.is_some()) && is_metadata_frame(kind))
+            || (self.context.core.is_some()
+                && matches!(kind, EventKind::ConnectFailed { .. } | EventKind::RequestTimedOut { .. }))
+            || (!self.world.transactions.is_empty() && is_end_txn_arrival(kind))
+            || matches!(kind, EventKind::ProgramWarned { .. } | EventKind::ReleaseStarted { .. })
+        {
+            self.dispatch_other(range, findings);
+        } else {
+            self.world.apply_transport(range.first());
+        }
+    }
+
     fn context(&self) -> &Context {
         &self.context
     }

@@ -9,8 +9,9 @@ use harness::judge::{Fold, Judge};
 use harness::topology::{Topology, Wording};
 use host::BoxFuture;
 use host::sim::WorldOptions;
-use judge::{Context, FateRow, Visibility};
+use judge::{ClusterJudge, Context, FateRow, Visibility};
 use plan::{Consumer, Plan, Producer, Queue, QueueType};
+use queue_oracle::QueueJudge;
 use state::ClusterState;
 use trace::{EventId, Name};
 
@@ -70,6 +71,10 @@ impl Component for QueueCluster {
 }
 
 impl Cluster for QueueCluster {
+    fn new_judge(&self, context: Context, oracles: &[&str]) -> Box<dyn ClusterJudge> {
+        Box::new(QueueJudge::new(context, oracles))
+    }
+
     fn world_defaults(&self) -> WorldOptions {
         self.0.world_defaults()
     }

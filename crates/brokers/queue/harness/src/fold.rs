@@ -3,8 +3,8 @@
 use harness::judge::flows::{End, Message, Side, Sources};
 use harness::judge::{Fold, FoldResults, Marks, View};
 use harness::topology::nodes_of;
-use oracle::EXPIRATION;
 use plan::{Comparison, Flow, Function, Plan, Target};
+use queue_oracle::EXPIRATION;
 use state::{ClusterState, Obstacle};
 use trace::{Event, EventKind, Name};
 

@@ -5,7 +5,7 @@ use judge::{
     KnownCauses, OracleStats, Traffic, ViolationDraft, Visibility,
 };
 use plan::QueueOracleId;
-use trace::{Event, EventId, EventKind, Name};
+use trace::{Event, EventId, EventKind, EventRange, Name};
 
 use super::accounting::Account;
 use super::broker::Broker;
@@ -186,6 +186,11 @@ fn empty_tally(context: &Context) -> QueueTally {
 }
 
 impl ClusterJudge for QueueJudge {
+    fn observe_range(&mut self, range: EventRange<'_>, findings: &mut Vec<Finding>) {
+        // Each event of a queue broker is a range of its own.
+        self.observe(range.first(), findings);
+    }
+
     fn context(&self) -> &Context {
         &self.context
     }

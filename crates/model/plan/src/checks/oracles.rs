@@ -24,7 +24,7 @@ macro_rules! declare_oracles {
             implemented: !concat!($(stringify!($variant))?).is_empty(),
         }),*];
 
-        #[doc = concat!("An implemented oracle of ", $system, ". Crate `oracle` matches on it exhaustively.")]
+        #[doc = concat!("An implemented oracle of ", $system, ". The system's judge matches on it exhaustively.")]
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum $id {
             $($(#[doc = $meaning] $variant,)?)*

@@ -165,7 +165,7 @@ pub fn folder_of(run: &RunContext, node: Name) -> Option<PathBuf> {
 
 /// The names and lengths of the entries of a directory in a node's working folder, sorted by name. `None` if the node
 /// has no such real directory.
-pub fn files_in(run: &RunContext, node: Name, directory: &str) -> Option<Vec<(String, u64)>> {
+pub(crate) fn files_in(run: &RunContext, node: Name, directory: &str) -> Option<Vec<(String, u64)>> {
     let entries = folder_of(run, node)?.join(directory).read_dir().ok()?.flatten();
     let describe =
         |entry: std::fs::DirEntry| Some((entry.file_name().into_string().ok()?, entry.metadata().ok()?.len()));

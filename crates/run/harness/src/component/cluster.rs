@@ -1,7 +1,7 @@
 //! The operations that only a cluster of brokers has: its faults and its disks.
 
 use host::sim::WorldOptions;
-use judge::ScannedReplica;
+use judge::{ClusterJudge, Context, ScannedReplica};
 use plan::Plan;
 use state::ClusterState;
 use trace::{EventId, Name};
@@ -12,6 +12,9 @@ use crate::topology::Topology;
 
 /// A cluster of one kind of broker. No method is called for each record.
 pub trait Cluster: Topology + Reporter {
+    /// Creates the judge of the cluster, with the oracles that have these slugs.
+    fn new_judge(&self, context: Context, oracles: &[&str]) -> Box<dyn ClusterJudge>;
+
     /// The options of a simulated world that the plan does not set.
     fn world_defaults(&self) -> WorldOptions {
         WorldOptions::default()

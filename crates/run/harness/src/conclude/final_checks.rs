@@ -69,10 +69,10 @@ pub(crate) fn check(
     for delivery in changed_bodies {
         oracles.add_changed_body(delivery);
     }
-    oracles.check_end(&end, findings);
+    oracles.finish(&end, findings);
     let view = View { plan, state, history, now: state.at };
     obstacles::explain(findings, first_new, &view);
-    let exemptions: Vec<_> = oracles.exemptions().collect();
+    let exemptions = oracles.exemptions();
     let context = FinalContext::new(&view, exemptions.first().map(|it| it.proof.as_str()));
     // A row that fails a server's check may be under a lease or a schedule, as an input of a flow may.
     let has_failed_check = context.period.has_faults && folds.queries.as_ref().is_some_and(|it| it.violations > 0);

@@ -146,7 +146,7 @@ pub fn conclude(plan: &Plan, subject: Subject<'_>, variant: Option<&str>, record
         return Concluded { record, story, counts: None, services: Vec::new() };
     }
     let services = cluster.map_or_else(Vec::new, |cluster| {
-        service_rows::rows(plan, cluster, &recording.results.tally, &summary, &recording.results.fates)
+        service_rows::rows(plan, cluster, &*recording.results.tally, &summary, &recording.results.fates)
     });
     let not_applicable = recording.results.not_applicable.into_iter().map(str::to_owned).collect();
     Concluded { record, story, counts: Some(Counts { summary, not_applicable }), services }

@@ -1,7 +1,6 @@
 //! Counts a run's records per service, summed over the service's instances.
 
-use judge::{Fate, FateRow, Summary};
-use oracle::Tally;
+use judge::{ClusterTally, Fate, FateRow, Summary};
 use outcome::{Activity, ServiceRow};
 use plan::Plan;
 use trace::Name;
@@ -12,7 +11,7 @@ use crate::topology::{Topology, is_reading_member, service_of};
 pub(crate) fn rows(
     plan: &Plan,
     cluster: &dyn Topology,
-    tally: &Tally,
+    tally: &dyn ClusterTally,
     summary: &Summary,
     fates: &[FateRow],
 ) -> Vec<ServiceRow> {
@@ -45,7 +44,7 @@ fn program_consumer(row: &FateRow, plan: &Plan) -> Option<ServiceRow> {
     })
 }
 
-fn producer(plan: &Plan, service: &str, topic: Name, tally: &Tally, summary: &Summary) -> ServiceRow {
+fn producer(plan: &Plan, service: &str, topic: Name, tally: &dyn ClusterTally, summary: &Summary) -> ServiceRow {
     let instances = || summary.clients.iter().filter(|it| service_of(it.client) == service && it.topic == topic);
     let sum = |count: fn(&judge::RecordCounts) -> u64| instances().map(|it| count(&it.records)).sum();
     let (acked, failed, lost) = (sum(|it| it.acked), sum(|it| it.failed + it.unknown), sum(|it| it.lost));
@@ -57,7 +56,7 @@ fn producer(plan: &Plan, service: &str, topic: Name, tally: &Tally, summary: &Su
     ServiceRow { service: service.to_owned(), topic: topic.to_string(), activity, duplicates, longest_wait_ns }
 }
 
-fn consumer(row: &FateRow, plan: &Plan, cluster: &dyn Topology, tally: &Tally) -> ServiceRow {
+fn consumer(row: &FateRow, plan: &Plan, cluster: &dyn Topology, tally: &dyn ClusterTally) -> ServiceRow {
     let is_member = |it: &&plan::Consumer| cluster.is_subscriber(plan, it, row);
     let members: Vec<&str> = plan.consumers.iter().filter(is_member).map(|it| it.name.as_str()).collect();
     let is_instance = |client: Name| client == row.reader || members.contains(&service_of(client));
@@ -73,6 +72,6 @@ fn consumer(row: &FateRow, plan: &Plan, cluster: &dyn Topology, tally: &Tally) -
         topic: row.topic.to_string(),
         activity: Activity::Consumes { processed, missed: row.acked - processed },
         duplicates: count(Fate::ProcessedAgain),
-        longest_wait_ns: tally.longest_wait(row, &is_instance),
+        longest_wait_ns: tally.longest_wait(row, &is_instance).max(tally.longest_delivery(row.topic, &is_instance)),
     }
 }

@@ -1,13 +1,14 @@
 //! Concludes recordings that no run has made.
 
 use super::*;
-use crate::judge::Folds;
+use crate::judge::{Folds, NoCluster};
 
 /// Concludes a plan with one service, after `change` has edited an empty recording.
 fn conclude_with(change: impl FnOnce(&mut Recording)) -> RunRecord {
     let text = "schema = 1\nname = 's'\nintent = 'i'\n[[service]]\nname = 'api'\ncommand = ['true']\n";
     let plan = scenario::Scenario::parse("s.toml", text, &Default::default()).unwrap().resolve(1, None).unwrap();
-    let mut folds = Folds::new(&plan, Default::default(), new_digest(&plan), Vec::new(), Default::default());
+    let mut folds =
+        Folds::new(&plan, Box::new(NoCluster(Default::default())), new_digest(&plan), Vec::new(), Default::default());
     let mut recording = Recording::new(folds.take_results(&plan));
     change(&mut recording);
     conclude(&plan, Subject { cluster: None, reporter: &WithoutCluster }, None, recording).record

@@ -1,6 +1,7 @@
 //! The handles and the state that the harness and the components of one run share.
 
 mod listener;
+mod processes;
 pub(crate) mod request_faults;
 mod shutdown;
 mod state;
@@ -15,6 +16,7 @@ use plan::Plan;
 use trace::Name;
 
 pub use self::listener::{Listener, NewObserver, Observer};
+pub use self::processes::{Processes, Refusal};
 use self::shutdown::ShutdownRequests;
 pub use self::state::{AdminTask, RunState, SETUP_POLL_INTERVAL, SharedState, Steps};
 use crate::progress::Progress;
@@ -44,6 +46,8 @@ pub struct RunContext {
     pub progress: Progress,
     /// Whether the brokers are not the built-in ones, and so report only the events that an observer can derive.
     pub has_external_brokers: bool,
+    /// `None` in a world that cannot run real processes.
+    pub processes: Option<&'static dyn Processes>,
     /// The effects of the undisturbed run of `expect.reference`, or the reason why that has failed.
     pub reference: Option<Arc<Result<flows::reference::Effects, String>>>,
 }
@@ -62,6 +66,7 @@ impl RunContext {
             user_services,
             progress,
             has_external_brokers,
+            processes: None,
             reference: None,
         }
     }

@@ -3,8 +3,7 @@
 use std::rc::Rc;
 
 use flows::FlowResult;
-use judge::{Context, FateRow, Finding};
-use oracle::Tally;
+use judge::{ClusterJudge, ClusterTally, FateRow, Finding};
 use outcome::guarantees::{Guarantees, Requests};
 use plan::{Condition, Plan};
 use state::{ClusterState, DigestBuilder, Router};
@@ -19,7 +18,7 @@ use crate::services::user::{Fact, UserServices};
 
 pub(crate) struct Folds {
     pub state: ClusterState,
-    pub oracles: oracle::Judge,
+    pub oracles: Box<dyn ClusterJudge>,
     pub digest: DigestBuilder,
     pub expectations: Expectations,
     pub history: ConditionHistory,
@@ -56,7 +55,7 @@ pub struct JudgeResults {
     /// Exemptions from the liveness check, with their proofs.
     pub(crate) exemptions: Vec<judge::LivenessExemption>,
     /// Record counts and latencies.
-    pub tally: Tally,
+    pub tally: Box<dyn ClusterTally>,
     /// The digest without its closing lines, which need the verdict.
     pub(crate) digest: DigestBuilder,
     /// Violations of oracles and of the scenario's own conditions.
@@ -85,16 +84,11 @@ impl Folds {
     /// The state before the first event. `of_components` are the components' own folds.
     pub fn new(
         plan: &Plan,
-        context: Context,
+        oracles: Box<dyn ClusterJudge>,
         digest: DigestBuilder,
         of_components: Vec<Box<dyn Fold>>,
         user_services: Rc<UserServices>,
     ) -> Folds {
-        // All oracles judge a cluster. Without one, only flows and conditions are checked.
-        let oracles = match plan.has_cluster() {
-            true => oracle::Judge::new(context, &plan.oracles()).for_release_of(plan).with_timing_of(plan),
-            false => oracle::Judge::new::<&str>(context, &[]),
-        };
         Folds {
             state: initial_state(plan),
             expectations: Expectations::new(plan),
@@ -133,7 +127,7 @@ impl Folds {
             flows: std::mem::take(flows),
             not_applicable: oracles.not_applicable(),
             fates: without_retry_stages(plan, oracles.fates()),
-            exemptions: oracles.exemptions().cloned().collect(),
+            exemptions: oracles.exemptions().into_iter().cloned().collect(),
             tally: oracles.take_tally(),
             digest: std::mem::replace(&mut self.digest, DigestBuilder::new(String::new(), Vec::new())),
             findings: std::mem::take(findings),

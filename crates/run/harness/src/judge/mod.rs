@@ -9,6 +9,7 @@ mod fold;
 mod folds;
 mod history;
 mod marks;
+mod no_cluster;
 pub(crate) mod obstacles;
 mod resources;
 pub(crate) mod served_readers;
@@ -25,6 +26,7 @@ use plan::{Condition, FaultKind, Plan, Trigger, Unit, Until};
 use tokio::sync::SetOnce;
 use trace::{Event, EventId, EventKind, EventRange, EventRanges, Impact, Name};
 
+pub(crate) use self::no_cluster::NoCluster;
 pub use ::judge::{ChangedBody, Finding};
 
 pub use self::fold::{Fold, FoldResults};
@@ -215,7 +217,7 @@ impl Judge {
                 range.events().for_each(|event| self.observe(folds, &event));
                 is_waiting = has_pending_condition(folds);
             }
-            folds.oracles.check_range(range, &mut folds.findings);
+            folds.oracles.observe_range(range, &mut folds.findings);
         }
         if folds.findings.len() > folds.emitted {
             // An earlier batch may have set it already.
@@ -261,7 +263,7 @@ impl Judge {
         state.apply(event);
         let first_new = findings.len();
         if self.0.mode == JudgeMode::Immediate {
-            oracles.check_range(EventRange::of(event), findings);
+            oracles.observe_range(EventRange::of(event), findings);
         }
         if findings.len() > first_new {
             obstacles::explain(findings, first_new, &View { plan, state, history, now });

@@ -9,7 +9,8 @@ mod supervisor;
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use judge::{Context, FreshRead};
+use judge::{ClusterJudge, Context, FreshRead};
+use plan::Plan;
 use trace::{EventId, EventKind, Phase};
 
 use crate::component::{Cluster, Components, ExternalNodes, StartOrder};
@@ -17,7 +18,7 @@ use crate::conclude::{Extension, Recording, SettleRecord, new_digest};
 use crate::context::RunContext;
 use crate::coverage::Collector;
 use crate::faults::Injector;
-use crate::judge::{Folds, Judge, JudgeMode};
+use crate::judge::{Folds, Judge, JudgeMode, NoCluster};
 use crate::meter::Meter;
 use crate::options::Extras;
 use crate::topology::nodes_of;
@@ -72,9 +73,22 @@ fn new_folds(run: &RunContext, components: &Components, extras: Extras) -> Folds
     let coverage = extras.coverage.then(|| Collector::new(components.abstract_states(&context)));
     let of_components = components.iter().filter_map(|component| component.fold(plan)).collect();
     let digest = new_digest(plan);
-    let mut folds = Folds::new(plan, context, digest, of_components, run.user_services.clone());
+    let mut folds =
+        Folds::new(plan, new_oracles(plan, components, context), digest, of_components, run.user_services.clone());
     (folds.coverage, folds.meter) = (coverage, extras.measures.then(|| Meter::new(plan)));
     folds
+}
+
+/// All oracles judge a cluster. Without one, only flows and conditions are checked.
+fn new_oracles(plan: &Plan, components: &Components, context: Context) -> Box<dyn ClusterJudge> {
+    let Some(cluster) = components.cluster() else { return Box::new(NoCluster(context)) };
+    let mut oracles = cluster.new_judge(context, &plan.oracles());
+    // Allowances and named causes cover only the anomalies that the plan's release has.
+    for rule in plan.system.allowance_rules().iter().filter(|rule| !rule.releases.include(plan)) {
+        oracles.withdraw_allowance(rule.slug);
+    }
+    oracles.add_timing_of(plan);
+    oracles
 }
 
 impl Driver {

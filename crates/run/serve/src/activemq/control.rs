@@ -1,6 +1,6 @@
 //! Supplies the control API with the roles of ActiveMQ's brokers, and with its errors for faults.
 
-use oracle::Judge;
+use judge::ClusterJudge;
 use plan::{FaultType, Selector, System};
 use state::ClusterState;
 
@@ -14,7 +14,7 @@ use crate::queue::losses::QueueLosses;
 pub(super) struct ActiveMqRules;
 
 impl ClusterRules for ActiveMqRules {
-    fn new_judge(&self, _: &[Node]) -> Judge {
+    fn new_judge(&self, _: &[Node]) -> Box<dyn ClusterJudge> {
         new_judge(System::ActiveMq)
     }
 

@@ -1,6 +1,6 @@
 //! The interface between the control API and one kind of broker.
 
-use oracle::Judge;
+use judge::ClusterJudge;
 use plan::{FaultType, Selector};
 use state::ClusterState;
 use trace::Event;
@@ -12,7 +12,7 @@ use crate::Node;
 /// Judges a served cluster of one kind of broker, and decides when the cluster has recovered.
 pub(crate) trait ClusterRules: Send {
     /// Creates a judge with the oracles that need no client events. Clients are other programs, which record none.
-    fn new_judge(&self, nodes: &[Node]) -> Judge;
+    fn new_judge(&self, nodes: &[Node]) -> Box<dyn ClusterJudge>;
 
     /// Creates the check for lost records.
     fn new_loss_check(&self) -> Box<dyn LossCheck>;

@@ -1,9 +1,9 @@
 //! Judges a served cluster by the events of its nodes.
 
-use oracle::{Finding, Judge};
+use judge::{ClusterJudge, Finding};
 use plan::System;
 use state::ClusterState;
-use trace::Event;
+use trace::{Event, EventRange};
 
 use super::ClusterRules;
 use super::api::{Unchecked, Verdict, Violation};
@@ -23,7 +23,7 @@ pub struct VerdictOptions {
 pub(super) struct ClusterChecks {
     system: System,
     options: VerdictOptions,
-    judge: Judge,
+    judge: Box<dyn ClusterJudge>,
     findings: Vec<Finding>,
     loss_check: Box<dyn LossCheck>,
     losses: Losses,
@@ -43,7 +43,7 @@ impl ClusterChecks {
 
     /// Checks an event, which `cluster` reflects already.
     pub fn observe(&mut self, event: &Event, cluster: &ClusterState) {
-        self.judge.observe(event, &mut self.findings);
+        self.judge.observe_range(EventRange::of(event), &mut self.findings);
         self.loss_check.observe(event, cluster, &mut self.losses);
     }
 

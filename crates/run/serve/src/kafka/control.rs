@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use judge::Context;
-use oracle::Judge;
+use judge::{ClusterJudge, Context};
+use kafka_oracle::KafkaJudge;
 use plan::OracleId;
 use state::ClusterState;
 use trace::{Event, EventKind};
@@ -40,9 +40,9 @@ pub(super) struct KafkaRules {
 }
 
 impl ClusterRules for KafkaRules {
-    fn new_judge(&self, nodes: &[Node]) -> Judge {
+    fn new_judge(&self, nodes: &[Node]) -> Box<dyn ClusterJudge> {
         let kraft = nodes.iter().any(|node| matches!(node, Node::Controller(_)));
-        Judge::new(Context { kraft, ..Context::default() }, &ORACLES.map(OracleId::slug))
+        Box::new(KafkaJudge::new(Context { kraft, ..Context::default() }, &ORACLES.map(OracleId::slug)))
     }
 
     fn new_loss_check(&self) -> Box<dyn LossCheck> {

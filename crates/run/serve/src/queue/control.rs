@@ -1,18 +1,18 @@
 //! Supplies the control API with the oracles of queue brokers, and with the state of their queues.
 
-use judge::{Context, Visibility};
-use oracle::Judge;
+use judge::{ClusterJudge, Context, Visibility};
 use plan::{QueueOracleId, System};
+use queue_oracle::QueueJudge;
 use state::ClusterState;
 use trace::{Name, broker_name};
 
 use crate::control::api::{QueueState, QueueStates};
 
 /// Creates a judge with the oracles that need no client events. Clients are other programs, which record none.
-pub(crate) fn new_judge(system: System) -> Judge {
+pub(crate) fn new_judge(system: System) -> Box<dyn ClusterJudge> {
     let oracles = QueueOracleId::ALL.iter().filter(|id| Visibility::Brokers.can_judge(**id));
     let slugs: Vec<&str> = oracles.map(|id| id.slug()).collect();
-    Judge::new(Context::for_outside_clients(system), &slugs)
+    Box::new(QueueJudge::new(Context::for_outside_clients(system), &slugs))
 }
 
 /// The declared queues that are not deleted.

@@ -1,6 +1,6 @@
 //! Decides for the control API when a RabbitMQ cluster is in sync.
 
-use oracle::Judge;
+use judge::ClusterJudge;
 use plan::System;
 use state::ClusterState;
 
@@ -17,7 +17,7 @@ const METADATA_GROUP: u64 = 0;
 pub(super) struct RabbitMqRules;
 
 impl ClusterRules for RabbitMqRules {
-    fn new_judge(&self, _: &[Node]) -> Judge {
+    fn new_judge(&self, _: &[Node]) -> Box<dyn ClusterJudge> {
         new_judge(System::RabbitMq)
     }
 

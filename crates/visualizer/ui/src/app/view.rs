@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use oracle::MessageHistory;
+use queue_oracle::MessageHistory;
 use trace::{Name, Partition};
 
 use crate::app::command::Command;

@@ -61,7 +61,8 @@ impl Observer for KafkaObserver {
 
     fn on_sent(&mut self, connection: u32, frame: &Bytes, cause: EventId) -> EventId {
         if let Some((refusal, request)) = refusals::find(&self.run.plan, frame) {
-            return refusal.warn(&self.run, &self.host, &request, cause);
+            let processes = self.run.processes.expect("a program has sent the frame");
+            return processes.warn_of_refusal(&self.run, &self.host, refusal, &request, cause);
         }
         let events = self.writes.on_request(connection, frame, &mut self.origins.borrow_mut());
         self.emit(events, cause)

@@ -1,7 +1,7 @@
 //! Recognises the requests of a program for whose API or version the built-in brokers close the connection.
 
+use harness::context::Refusal;
 use plan::Plan;
-use program_harness::Refusal;
 use wire::kafka::{Api, api_name, is_raw_token, legacy};
 
 /// The reason for refusing a request frame, and the request's name.

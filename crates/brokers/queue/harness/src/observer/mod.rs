@@ -13,7 +13,7 @@ use harness::context::{Observer, RunContext};
 use harness::judge::flows::Publish;
 use harness::services::excerpt;
 use host::Host;
-use oracle::{EXPIRATION, NOT_PERSISTENT, SELECTOR};
+use queue_oracle::{EXPIRATION, NOT_PERSISTENT, SELECTOR};
 use sorted::{Map, Set};
 use trace::{EventId, EventKind, Name, PublishFailure, RecordText, Settlement, Text};
 

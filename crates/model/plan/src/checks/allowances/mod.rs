@@ -1,7 +1,7 @@
 //! Declares the entries that `expect.allow` takes, and the violations that each of them covers.
 //!
 //! An entry is the beginning of a signature, or the name of a cause. A cause is a state of the cluster whose effects
-//! several oracles report. Crate `oracle` appends its name to the signatures of the violations within its scope.
+//! several oracles report. The judge appends its name to the signatures of the violations within its scope.
 
 mod declare;
 mod effects;

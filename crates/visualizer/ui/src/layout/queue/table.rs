@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use oracle::{MessageStep, StepKind};
+use queue_oracle::{MessageStep, StepKind};
 use state::{ClusterState, QueueState};
 use trace::{DeadLetter, Name, QueueType, QuorumRole, RemovalReason, broker_name};
 

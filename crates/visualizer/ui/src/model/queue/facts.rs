@@ -1,6 +1,6 @@
 //! Classifies the events of queue brokers: severity, queue and message.
 
-use oracle::MessageStep;
+use queue_oracle::MessageStep;
 use trace::{DrainOutcome, Event, EventKind, Name, QuorumRole, RemovalReason, Settlement, Severity};
 
 /// The usual severity of the kind of a queue event, unless its fields make it more or less important.

@@ -1,6 +1,6 @@
 //! Names messages, finds them, and builds their histories.
 
-use oracle::MessageHistory;
+use queue_oracle::MessageHistory;
 use trace::{Event, EventKind, message_id};
 
 use super::message_in;
@@ -9,7 +9,7 @@ use crate::model::{Model, RecordId, text_of};
 impl Model {
     /// The message that an event is about. For a violation, the message of its cause or of its evidence.
     pub fn message_at(&self, index: usize) -> Option<u64> {
-        oracle::message_of(self.events(), self.events().get(index)?)
+        queue_oracle::message_of(self.events(), self.events().get(index)?)
     }
 
     /// The message with this number at this publisher.

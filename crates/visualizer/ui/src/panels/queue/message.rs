@@ -1,7 +1,7 @@
 //! Paints one message: its history in the inspector and on the timeline, the link to it, and its row in a search.
 
 use egui::{RichText, Ui};
-use oracle::MessageHistory;
+use queue_oracle::MessageHistory;
 
 use crate::app::command::Command;
 use crate::app::fonts;
@@ -13,7 +13,7 @@ use crate::panels::timeline::record::paint_steps;
 use crate::panels::{Scene, line};
 
 fn steps(model: &Model, history: &MessageHistory) -> Vec<Step> {
-    let step = |it: &oracle::HistoryStep| {
+    let step = |it: &queue_oracle::HistoryStep| {
         Some(Step { index: model.index_of(it.event)?, text: it.text.clone(), is_loss: it.is_failure })
     };
     history.steps.iter().filter_map(step).collect()

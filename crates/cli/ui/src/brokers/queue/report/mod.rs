@@ -4,9 +4,9 @@ mod lanes;
 
 use figures::text::format_time;
 use maud::{Markup, html};
-use oracle::{MessageHistory, message_of};
 use outcome::RunRecord;
 use plan::{Plan, Terms};
+use queue_oracle::{MessageHistory, message_of};
 use trace::{Event, EventKind, RemovalReason};
 
 pub use self::lanes::ServerLanes;
