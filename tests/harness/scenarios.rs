@@ -138,7 +138,9 @@ fn scenarios_that_do_not_depend_on_zookeeper_pass_with_kraft() {
         PLAIN.iter().filter(|name| !["rabbitmq/", "activemq/", "capacity/"].iter().any(|it| name.starts_with(it)));
     for name in take(of_kafka.filter(|name| !NOT_RERUN_WITH_KRAFT.contains(name)), 3) {
         for variant in variants(name) {
-            if plan(name, 1, None, &Options { variant: variant.clone(), ..Options::default() }).has_queues() {
+            if plan(name, 1, None, &Options { variant: variant.clone(), ..Options::default() }).system
+                != ::plan::System::Kafka
+            {
                 continue;
             }
             let label = variant.as_ref().map_or_else(|| (*name).to_owned(), |variant| format!("{name}/{variant}"));

@@ -17,7 +17,7 @@ fn a_hold_can_name_exactly_the_kafka_apis_that_the_broker_serves() {
 
 #[test]
 fn the_broker_reads_every_topic_setting_that_a_scenario_accepts() {
-    for setting in plan::all_settings().filter(|it| it.scope == Scope::Topic && it.implemented()) {
+    for setting in plan::kafka::all_settings().filter(|it| it.scope == Scope::Topic && it.implemented()) {
         assert!(broker::TopicSettings::NAMES.contains(&setting.name), "{} is accepted and ignored", setting.name);
     }
 }

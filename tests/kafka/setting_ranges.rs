@@ -14,7 +14,7 @@ fn is_checked_alone(setting: &Setting) -> bool {
 
 #[test]
 fn nodes_accept_the_largest_value_of_every_setting() {
-    let numeric = plan::all_settings()
+    let numeric = plan::kafka::all_settings()
         .filter(|it| is_checked_alone(it) && matches!(it.kind, Kind::Count | Kind::Bytes | Kind::Milliseconds));
     for (setting, number) in numeric.map(|setting| (setting, setting.max())) {
         let given = BTreeMap::from([(setting.name.to_owned(), Value::Integer(number).to_string())]);
@@ -37,8 +37,8 @@ fn nodes_accept_the_largest_value_of_every_setting() {
 #[test]
 fn brokers_accept_the_smallest_value_of_every_setting() {
     use plan::Kind::{Bytes, Count, Milliseconds};
-    let numbers =
-        plan::all_settings().filter(|it| is_checked_alone(it) && matches!(it.kind, Bytes | Count | Milliseconds));
+    let numbers = plan::kafka::all_settings()
+        .filter(|it| is_checked_alone(it) && matches!(it.kind, Bytes | Count | Milliseconds));
     let failures = numbers.filter_map(|setting| {
         let given = BTreeMap::from([(setting.name.to_owned(), setting.least.to_string())]);
         let error = match setting.scope {

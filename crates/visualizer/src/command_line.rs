@@ -4,14 +4,14 @@ use std::io::Read;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use crate::app::command::Command as AppCommand;
-use crate::app::layouts::Preset;
-use crate::app::{App, Settings, Start};
-use crate::film::{self, Film};
-use crate::headless::{self, Screen};
-use crate::model::{At, FocusLink, Model, load};
-use crate::theme::Theme;
 use clap::{Args, Parser, Subcommand, ValueEnum};
+use visualizer_ui::app::command::Command as AppCommand;
+use visualizer_ui::app::layouts::Preset;
+use visualizer_ui::app::{App, Settings, Start};
+use visualizer_ui::film::{self, Film};
+use visualizer_ui::headless::{self, Screen};
+use visualizer_ui::model::{At, FocusLink, Model, load};
+use visualizer_ui::theme::Theme;
 
 /// Replay the trace of a run and see the cause of a violation.
 #[derive(Parser)]
@@ -178,13 +178,13 @@ fn render(
     let is_gif = out.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("gif"));
     check_replaceable(out, is_gif)?;
     let fail = |error: String| (BAD_INPUT, format!("{}: {error}", out.display()));
-    if let Some(folder) = view.trace.as_ref().filter(|path| !is_gif && crate::app::has_results(path)) {
+    if let Some(folder) = view.trace.as_ref().filter(|path| !is_gif && visualizer_ui::app::has_results(path)) {
         let mut app = view.app(settings);
         app.show_results(folder).map_err(|message| (BAD_INPUT, message))?;
         return headless::save(&screen.draw(&mut app), out).map_err(|error| fail(error.to_string()));
     }
     let read = |path: &PathBuf| {
-        let loaded = load(&crate::app::trace_in(path)).wait();
+        let loaded = load(&visualizer_ui::app::trace_in(path)).wait();
         loaded.map(|loaded| loaded.model).map_err(|error| (BAD_INPUT, error.to_string()))
     };
     let model = view.trace.as_ref().map_or_else(|| Ok(Model::example()), read)?;
@@ -199,9 +199,9 @@ fn render(
     let preset = if range.is_some() && !is_gif { Preset::Triage } else { settings.preset };
     let mut app = view.app(Settings { preset, ..settings });
     app.show(model, None);
-    view.trace.iter().for_each(|path| app.set_trace_path(&crate::app::trace_in(path)));
+    view.trace.iter().for_each(|path| app.set_trace_path(&visualizer_ui::app::trace_in(path)));
     if let Some(second) = second {
-        app.show_beside(second, view.beside.as_deref().map(crate::app::trace_in));
+        app.show_beside(second, view.beside.as_deref().map(visualizer_ui::app::trace_in));
     }
     match range {
         Some((from, to)) if is_gif => {

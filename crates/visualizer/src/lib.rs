@@ -4,5 +4,3 @@ mod command_line;
 pub mod window;
 
 pub use command_line::main;
-
-pub use visualizer_ui::{app, film, headless, layout, model, panels, raster, run, theme};

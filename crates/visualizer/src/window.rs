@@ -2,7 +2,7 @@
 
 pub use visualizer_ui::no_window::advice;
 
-use crate::app::{App, Settings};
+use visualizer_ui::app::{App, Settings};
 
 const SETTINGS_KEY: &str = "settings";
 /// `assets/icon.svg` at 256 by 256 pixels.
@@ -43,7 +43,7 @@ pub fn run(create_app: impl FnOnce(Settings) -> App + 'static) -> Result<(), Str
         "odradek-visualizer",
         options,
         Box::new(move |creation| {
-            crate::app::fonts::install(&creation.egui_ctx);
+            visualizer_ui::app::fonts::install(&creation.egui_ctx);
             // Settings saved by an older build may not parse. Use the defaults then.
             let saved = creation.storage.and_then(|storage| storage.get_string(SETTINGS_KEY));
             let settings = saved.and_then(|saved| serde_json::from_str(&saved).ok()).unwrap_or_default();

@@ -196,7 +196,7 @@ fn assert_foreign_keys_are_refused(system: System) {
 fn every_setting_that_is_not_simulated_is_refused_by_name() {
     let cases = Cases::load(System::Kafka);
     let case = Case::parse("with = \"group\"\nto = 1\nwarned = true");
-    for setting in plan::all_settings().filter(|setting| !setting.implemented()) {
+    for setting in plan::kafka::all_settings().filter(|setting| !setting.implemented()) {
         let key = Key::of_setting(setting);
         let mut document = cases.baseline(&key, &case, Mode::ZooKeeper);
         key.set(&mut document, None, &case.to);

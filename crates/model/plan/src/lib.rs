@@ -54,7 +54,6 @@ pub use settings::value::Value;
 pub use settings::{Fallback, Kind, Scope, Setting};
 pub use systems::activemq::{self, STORE_NODE};
 pub use systems::kafka::keys::{SERVICE_KEYS, ServiceKey, TABLES};
-pub use systems::kafka::shortcuts::{all as all_settings, find as setting};
 pub use systems::kafka::{self, ALLOWANCES, APIS, BUGGIFY, FLAWS, FUNCTIONS, MARKS, SELECTORS, flaw};
 pub use systems::queue;
 pub use systems::rabbitmq::{self, QUEUE_ALLOWANCES};

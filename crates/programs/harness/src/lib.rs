@@ -38,11 +38,10 @@ use harness::services::user::UserServices;
 use harness::topology::service_of;
 use host::Host;
 use plan::Plan;
-use processes::{Failure, Severity, frames, lines};
-pub use processes::{NodeOutput, OutputLine, ProgramLog, ProgramWarning, Root, path_state, remove_folders_and_exit};
+use processes::{Failure, ProgramLog, ProgramWarning, Root, Severity, frames, lines};
 use sorted::Map;
 use trace::{EventId, EventKind, Name};
-pub use tracer::{Cache, CacheUsage};
+use tracer::Cache;
 
 pub use self::component::components;
 pub use self::declarations::{on_conflict, was_declared};

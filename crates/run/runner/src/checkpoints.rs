@@ -10,9 +10,10 @@ use std::process::{Child, Command, Stdio};
 use std::sync::{Mutex, MutexGuard};
 
 use plan::Plan;
-use program_harness::{CacheUsage, Root};
+use processes::Root;
 use serde::{Deserialize, Serialize};
 use sim::retries::{Attempt, Retry, repeat};
+use tracer::CacheUsage;
 
 use crate::Report;
 use crate::error::CliError;

@@ -139,7 +139,7 @@ impl Cluster {
         };
         self.directories.insert(node, directory);
         let (stop, shutdown) = oneshot::channel();
-        let thread = self.setup.start_with(node, options, shutdown, self.tls.clone());
+        let thread = self.setup.start(node, options, shutdown, self.tls.clone());
         let thread = thread.map_err(|source| ServeError::Thread { node: node.to_string(), source })?;
         thread.stopper.set_link_faults(self.link_faults.clone());
         self.running.insert(node, RunningNode { thread, stop: Some(stop), exit_requested: false });

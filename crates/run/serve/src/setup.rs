@@ -53,25 +53,18 @@ pub trait ClusterSetup: Send + Sync {
     /// The connection limits of a node.
     fn limits(&self, node: Node) -> Limits;
 
-    /// Starts a node's thread. The node shuts down cleanly when `shutdown` receives a message.
+    /// Starts a node's thread. The node shuts down cleanly when `shutdown` receives a message. With `tls`, the clients of
+    /// the node must use TLS.
     ///
     /// # Errors
     /// If the thread cannot be spawned.
-    fn start(&self, node: Node, options: NodeOptions, shutdown: oneshot::Receiver<()>) -> io::Result<NodeThread>;
-
-    /// Like [`ClusterSetup::start`], but with `tls`, the clients of the node must use TLS.
-    ///
-    /// # Errors
-    /// Also if this kind of cluster has no TLS.
-    fn start_with(
+    fn start(
         &self,
         node: Node,
         options: NodeOptions,
         shutdown: oneshot::Receiver<()>,
         tls: Option<NewTlsSession>,
-    ) -> io::Result<NodeThread> {
-        if tls.is_some() { Err(io::ErrorKind::Unsupported.into()) } else { self.start(node, options, shutdown) }
-    }
+    ) -> io::Result<NodeThread>;
 
     /// Starts polling these nodes until they are ready for clients.
     fn probe(&self, nodes: &[Node]) -> Probe;

@@ -5,7 +5,7 @@ use harness::coverage::Coverage;
 use outcome::guarantees::Guarantees;
 use outcome::{CheckKind, CheckRecord, Measures, RunRecord, ServiceRow, Warning};
 use plan::{Plan, Problem, System};
-use program_harness::ProgramLog;
+use processes::ProgramLog;
 use serde::{Deserialize, Serialize};
 use state::Digest;
 use state::story::Story;

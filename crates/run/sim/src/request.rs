@@ -7,8 +7,8 @@ use harness::options::Extras;
 use harness::progress::Progress;
 use harness::services::user::UserServices;
 use host::real::RealWorld;
-use program_harness::Cache;
 use trace::{EventSink, Mode};
+use tracer::Cache;
 
 use crate::reference::References;
 

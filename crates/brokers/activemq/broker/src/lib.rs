@@ -24,5 +24,5 @@ pub use message::{
     PRODUCER_SEQUENCE_ANNOTATION, openwire_message_id,
 };
 pub use openwire::openwire_framing;
-pub use run::{run_broker, run_broker_until};
+pub use run::run_broker;
 pub use stomp::stomp_framing;

@@ -2,13 +2,13 @@
 
 use std::cell::Cell;
 use std::convert::Infallible;
-use std::future::{Future, pending};
+use std::future::Future;
 use std::rc::Rc;
 use std::time::Duration;
 
 use activemq_store::{DIRECTORY, StoreClient, StoreError};
 use flaws::activemq::Flaw;
-use host::{BoxFuture, Host, LocalBoxFuture};
+use host::{BoxFuture, Host};
 use trace::{EventId, EventKind, Name};
 
 use crate::client::{accept_clients, listen};
@@ -32,14 +32,9 @@ enum Termination {
     Fatal(&'static str, String),
 }
 
-/// Runs a broker for as long as its process lives.
-pub fn run_broker(host: Host, config: Config) -> LocalBoxFuture<()> {
-    run(host, config, Box::pin(pending()))
-}
-
 /// Runs a broker until `stop` yields the event that requests a shutdown. A primary then closes its connections and exits,
 /// which releases the lock.
-pub fn run_broker_until<'a>(host: Host, config: Config, stop: impl Future<Output = EventId> + 'a) -> BoxFuture<'a, ()> {
+pub fn run_broker<'a>(host: Host, config: Config, stop: impl Future<Output = EventId> + 'a) -> BoxFuture<'a, ()> {
     run(host, config, Box::pin(stop))
 }
 

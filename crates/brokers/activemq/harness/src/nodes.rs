@@ -29,7 +29,7 @@ pub fn add_cluster(RunContext { world, plan, state, shutdowns, .. }: &RunContext
             state.setup_error.replace(Some(format!("{name}: {error}")));
         }
         world.add_node(name, move |host| match config.clone() {
-            Ok(config) => activemq_broker::run_broker_until(host, config, shutdowns.clone().wait_for_request(name)),
+            Ok(config) => activemq_broker::run_broker(host, config, shutdowns.clone().wait_for_request(name)),
             Err(_) => Box::pin(async move { host.exit(host.started()) }),
         });
     }

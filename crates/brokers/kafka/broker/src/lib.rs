@@ -28,7 +28,6 @@ pub use config::{
     milliseconds,
 };
 pub use controller::run_controller_node;
-pub use flaws::UnknownFlaw;
 pub use flaws::kafka::{Flaw, Flaws};
 pub use framing::kafka_framing;
 pub use metadata::zookeeper::config_watch::ConfigWatch;

@@ -25,7 +25,6 @@ mod share;
 
 pub use admin::{Admin, Description, NewTopic, PartitionDescription};
 pub use admin_requests::{Recipient, RequestError};
-pub use assignor;
 pub use config::*;
 pub use consumer::{CommitOffset, Consumer, GroupMetadata, Polled, PolledRecord, Receipt};
 pub use error::{ClientError, CommitError, ConfigError, ConsumerError, GroupError, SendError, TransactionError};

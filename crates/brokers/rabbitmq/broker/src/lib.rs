@@ -35,5 +35,5 @@ pub use options::StartOptions;
 pub use rabbitmq_definitions::Definitions;
 pub use rabbitmq_management::Ports;
 pub use rabbitmq_metadata::User;
-pub use run::{run_broker, run_broker_until, run_broker_with};
+pub use run::run_broker;
 pub use v10::address::Address as LinkAddress;

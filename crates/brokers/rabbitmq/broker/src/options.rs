@@ -8,7 +8,7 @@ use rabbitmq_metadata::User;
 
 use crate::config::Settings;
 
-/// The options of [`run_broker_with`](crate::run_broker_with).
+/// The options of [`run_broker`](crate::run_broker).
 #[derive(Clone, Debug, Default)]
 pub struct StartOptions {
     /// The users that replace `default_user`. They are not stored, and have every permission in every virtual host.

@@ -2,11 +2,11 @@
 
 use std::cell::{Cell, RefCell};
 use std::convert::Infallible;
-use std::future::{Future, pending};
+use std::future::Future;
 use std::rc::Rc;
 use std::time::Duration;
 
-use host::{BoxFuture, Host, LocalBoxFuture};
+use host::{BoxFuture, Host};
 use rabbitmq_metadata::Command;
 use rabbitmq_queue::Kind;
 use trace::{EventId, EventKind};
@@ -31,19 +31,9 @@ const SHUTDOWN_STEP_TIMEOUT: Duration = Duration::from_secs(1);
 /// The time that a stopping node leaves for its last frames.
 const LINGER: Duration = Duration::from_millis(50);
 
-/// Runs a node for as long as its process lives.
-pub fn run_broker(host: Host, config: Config) -> LocalBoxFuture<()> {
-    run(host, config, StartOptions::default(), Box::pin(pending()))
-}
-
 /// Runs a node until `stop` yields the event that requests a shutdown. The node then closes its connections with the
 /// code 320, transfers its leaderships, writes its queues to disk and exits.
-pub fn run_broker_until<'a>(host: Host, config: Config, stop: impl Future<Output = EventId> + 'a) -> BoxFuture<'a, ()> {
-    run_broker_with(host, config, StartOptions::default(), stop)
-}
-
-/// Like [`run_broker_until`], with further options.
-pub fn run_broker_with<'a>(
+pub fn run_broker<'a>(
     host: Host,
     config: Config,
     options: StartOptions,

@@ -28,7 +28,7 @@ pub fn add_cluster(RunContext { world, plan, state, shutdowns, .. }: &RunContext
         }
         world.add_node(name, move |host| match config.clone() {
             Ok((options, config)) => {
-                rabbitmq_broker::run_broker_with(host, config, options, shutdowns.clone().wait_for_request(name))
+                rabbitmq_broker::run_broker(host, config, options, shutdowns.clone().wait_for_request(name))
             }
             Err(_) => Box::pin(async move { host.exit(host.started()) }),
         });

@@ -77,7 +77,7 @@ pub(super) fn is_internal(topic: &Topic) -> bool {
 /// The value of a setting, or Kafka's default.
 pub(super) fn setting(settings: &Settings, scope: Scope, name: &str) -> Sourced<String> {
     settings.get(name).cloned().unwrap_or_else(|| {
-        let default = plan::setting(scope, name).map(|setting| setting.default.value().to_string());
+        let default = plan::kafka::setting(scope, name).map(|setting| setting.default.value().to_string());
         Sourced::default_of(default.unwrap_or_default(), "Kafka")
     })
 }

@@ -135,7 +135,7 @@ impl Syntax {
 
 /// Sets a value from a line. A template is an error only if the setting is simulated.
 pub(crate) fn insert(settings: &mut Settings, scope: Scope, name: &str, value: Sourced<String>) -> Result<(), Message> {
-    let is_simulated = plan::setting(scope, name).is_some();
+    let is_simulated = plan::kafka::setting(scope, name).is_some();
     let is_template = has_placeholder(name) || (is_simulated && has_placeholder(&value.value));
     if let Some(location) = value.origin.location().filter(|_| is_template) {
         return Err(unrendered(location.clone()));

@@ -45,7 +45,7 @@ fn entries(settings: &Settings, scope: Scope) -> Vec<(String, String)> {
 }
 
 fn entry(scope: Scope, name: &str, value: &str) -> Option<(String, String)> {
-    let value = match plan::setting(scope, name)?.read(value).ok()?? {
+    let value = match plan::kafka::setting(scope, name)?.read(value).ok()?? {
         Value::Text(text) => plan::write::text(&text),
         other => other.to_string(),
     };

@@ -71,7 +71,9 @@ fn override_with(topic: &mut PartTopic, later: PartTopic, warnings: &mut Vec<Mes
     if !later.assignment.is_empty() {
         topic.assignment = later.assignment;
     }
-    for (name, new) in later.settings.entries.iter().filter(|(name, _)| plan::setting(Scope::Topic, name).is_some()) {
+    for (name, new) in
+        later.settings.entries.iter().filter(|(name, _)| plan::kafka::setting(Scope::Topic, name).is_some())
+    {
         let differs = |old: &&Sourced<String>| !old.value.trim().eq_ignore_ascii_case(new.value.trim());
         if let Some(earlier) = topic.settings.get(name).filter(differs).and_then(|old| old.origin.location()) {
             let text = format!("`{}` is simulated with this value of `{name}`, not with that of {earlier}", topic.name);
@@ -126,7 +128,7 @@ pub(super) fn complete(whole: &Part) -> Vec<Topic> {
 
 /// The lowest value of a count among the brokers, any of which may create a topic. The site changes that setting.
 fn broker_default(nodes: &[Node], name: &str) -> Sourced<u32> {
-    let of_kafka = plan::setting(Scope::Broker, name).map(|it| it.default.value().to_string());
+    let of_kafka = plan::kafka::setting(Scope::Broker, name).map(|it| it.default.value().to_string());
     let of_kafka = Sourced::default_of(of_kafka.unwrap_or_default(), "Kafka");
     let of_broker = |node: &Node| {
         let count = node.settings.get(name).unwrap_or(&of_kafka).clone().map(|text| text.parse().unwrap_or(1));

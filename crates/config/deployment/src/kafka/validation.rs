@@ -125,7 +125,8 @@ impl Validator {
         let location = |index: usize| entries[index].1.origin.location().unwrap_or(&self.fallback).clone();
         let mut list = Vec::new();
         for (index, (name, entry)) in entries.iter().enumerate() {
-            let matters = || plan::setting(scope, name).is_some_and(|it| it.kind != Kind::Text && it.implemented());
+            let matters =
+                || plan::kafka::setting(scope, name).is_some_and(|it| it.kind != Kind::Text && it.implemented());
             if has_placeholder(&entry.value) && matters() {
                 let text = format!("the value of `{name}` is a placeholder");
                 return Err(Message::new(location(index), text).help("render the template first, or write the value"));

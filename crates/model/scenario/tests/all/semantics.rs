@@ -139,7 +139,7 @@ fn each_spelling_of_a_cleanup_policy_and_a_flush_interval_of_zero_are_accepted()
 
 #[test]
 fn every_default_is_valid_and_no_setting_name_is_a_prefix_of_another() {
-    let all: Vec<_> = plan::all_settings().collect();
+    let all: Vec<_> = plan::kafka::all_settings().collect();
     for setting in &all {
         match setting.default.value() {
             Value::Unset => {}

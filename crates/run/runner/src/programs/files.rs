@@ -8,7 +8,7 @@ use std::sync::Mutex;
 use std::time::SystemTime;
 
 use plan::Plan;
-use program_harness::ProgramLog;
+use processes::ProgramLog;
 use results::Key;
 pub use results::programs::{Hashes, is_listing};
 use siphasher::sip::SipHasher13;
@@ -66,7 +66,7 @@ pub(crate) fn stamp(name: &str, since: SystemTime) -> String {
     let state = match Path::new(name).metadata() {
         Err(_) => "absent".to_owned(),
         Ok(metadata) if metadata.is_dir() => {
-            program_harness::path_state(Path::new(""), name).unwrap_or_else(|| "folder".to_owned())
+            processes::path_state(Path::new(""), name).unwrap_or_else(|| "folder".to_owned())
         }
         Ok(metadata) if metadata.modified().is_ok_and(|time| (since..=SystemTime::now()).contains(&time)) => {
             UNKNOWN.to_owned()
@@ -141,7 +141,7 @@ impl CurrentHashes {
     /// Lists the files that no longer have these hashes.
     pub fn changed(&mut self, hashes: &Hashes) -> Vec<String> {
         let change = |(path, recorded): (&String, &String)| {
-            let read = || hash(Path::new(path)).or_else(|| program_harness::path_state(Path::new(""), path));
+            let read = || hash(Path::new(path)).or_else(|| processes::path_state(Path::new(""), path));
             match self.0.entry(path.clone()).or_insert_with(read) {
                 Some(current) => (current != recorded).then(|| path.trim_end_matches('?').to_owned()),
                 None => Some(format!("{path} (missing)")),

@@ -9,8 +9,8 @@ use std::time::SystemTime;
 
 use outcome::{RunRecord, Verdict};
 use plan::Plan;
+use processes::ProgramLog;
 pub use processes::{BaseCheckout, has_dependencies};
-use program_harness::ProgramLog;
 use results::programs::{ProgramSummary, Warnings};
 use serde::{Deserialize, Serialize};
 use trace::NodeName;

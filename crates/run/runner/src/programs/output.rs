@@ -5,7 +5,7 @@ use std::path::Path;
 
 use outcome::{RunRecord, Verdict};
 use plan::Plan;
-use program_harness::{OutputLine, ProgramLog};
+use processes::{OutputLine, ProgramLog};
 use state::one_line;
 use trace::{Event, EventKind};
 

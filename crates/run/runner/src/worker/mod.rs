@@ -22,6 +22,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde::{Deserialize, Serialize};
 use sim::retries::{Attempt, Retry, repeat};
 use trace::Mode;
+use tracer::CacheUsage;
 
 pub use self::error::WorkerError;
 use self::pass::Pass;

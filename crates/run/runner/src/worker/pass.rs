@@ -3,8 +3,8 @@
 use std::time::Instant;
 
 use outcome::Conclusion;
-use program_harness::CacheUsage;
 use sim::retries::{Attempt, Retry};
+use tracer::CacheUsage;
 
 use crate::checkpoints::{CacheFolder, Decision};
 use crate::error::CliError;

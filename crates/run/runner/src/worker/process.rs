@@ -8,12 +8,12 @@ use std::time::{Duration, Instant, SystemTime};
 
 use harness::options::Extras;
 use harness::progress::Progress;
-use program_harness::Cache;
 use signal_hook::consts::SIGTERM;
 use signal_hook::iterator::Signals;
 use signal_hook::low_level::emulate_default_handler;
 use sim::retries::{Attempt, attempt};
 use sim::{References, RunError, RunRequest};
+use tracer::Cache;
 
 use super::{PROGRESS_INTERVAL, Reached, Reply, Request, WorkerError};
 use crate::checkpoints::CacheFolder;
@@ -81,7 +81,7 @@ pub fn serve() -> Result<Status, CliError> {
 fn end_with(signal: i32) {
     // The run fails without its folders, and must not report that as its result.
     let _replies = io::stdout().lock();
-    program_harness::remove_folders_and_exit(|| emulate_default_handler(signal).expect("the signal is known"));
+    processes::remove_folders_and_exit(|| emulate_default_handler(signal).expect("the signal is known"));
 }
 
 /// Writes a reply as one line, in a single write.

@@ -213,11 +213,7 @@ impl ClusterSetup for ActiveMqSetup {
         if node == Node::Store { Limits::default() } else { self.limits }
     }
 
-    fn start(&self, node: Node, options: NodeOptions, shutdown: oneshot::Receiver<()>) -> io::Result<NodeThread> {
-        self.start_with(node, options, shutdown, None)
-    }
-
-    fn start_with(
+    fn start(
         &self,
         node: Node,
         options: NodeOptions,
@@ -238,7 +234,7 @@ impl ClusterSetup for ActiveMqSetup {
         }
         start_broker(options, tls, |host| {
             let stop = wait_for_shutdown(host.started(), shutdown);
-            activemq_broker::run_broker_until(host, config, stop)
+            activemq_broker::run_broker(host, config, stop)
         })
     }
 

@@ -9,7 +9,6 @@ mod losses;
 mod probe;
 mod settings;
 mod setup;
-mod shortcuts;
 mod topics;
 
 pub use layout::{KAFKA_PORT, Layout, LayoutOptions, ZOOKEEPER_PORT};

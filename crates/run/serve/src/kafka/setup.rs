@@ -7,6 +7,7 @@ use host::real::{Addresses, Limits, NodeOptions, NodeThread};
 use plan::System;
 use tokio::sync::oneshot;
 
+use super::probe::{ReadCheck, poll};
 use crate::control::api::TopicRequest;
 use crate::{ClusterSettings, ClusterSetup, DataDirectory, Layout, Node, Probe, ServeError};
 
@@ -37,7 +38,7 @@ impl ClusterSetup for KafkaSetup {
     }
 
     fn claim(&self, data: &DataDirectory, nodes: &[Node]) -> Result<Vec<Node>, ServeError> {
-        data.claim(&self.layout, nodes, &self.settings)
+        super::directory::claim(data.path(), &self.layout, nodes, &self.settings)
     }
 
     fn bootstrap(&self) -> String {
@@ -60,11 +61,7 @@ impl ClusterSetup for KafkaSetup {
         }
     }
 
-    fn start(&self, node: Node, options: NodeOptions, shutdown: oneshot::Receiver<()>) -> io::Result<NodeThread> {
-        self.start_with(node, options, shutdown, None)
-    }
-
-    fn start_with(
+    fn start(
         &self,
         node: Node,
         options: NodeOptions,
@@ -74,8 +71,14 @@ impl ClusterSetup for KafkaSetup {
         super::launch::start(self, node, options, shutdown, tls)
     }
 
+    /// The whole cluster is ready when all committed records, offsets and transactions can be read.
+    ///
+    /// A subset of the cluster must not wait for brokers that may be started only after it is ready. So it is ready as
+    /// soon as its own nodes serve, unless all other brokers serve too: then the check of the whole cluster applies.
     fn probe(&self, nodes: &[Node]) -> Probe {
-        Probe::start(&self.layout, nodes)
+        let (layout, nodes) = (self.layout.clone(), nodes.to_vec());
+        let mut check = ReadCheck::default();
+        Probe::spawn(Box::new(move || poll(&layout, &nodes, &mut check)))
     }
 
     fn create_topic(&self, topic: &TopicRequest, brokers: &[Node]) -> Result<(), String> {

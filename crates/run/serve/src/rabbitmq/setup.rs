@@ -255,11 +255,7 @@ impl ClusterSetup for RabbitMqSetup {
         self.limits
     }
 
-    fn start(&self, node: Node, options: NodeOptions, shutdown: oneshot::Receiver<()>) -> io::Result<NodeThread> {
-        self.start_with(node, options, shutdown, None)
-    }
-
-    fn start_with(
+    fn start(
         &self,
         node: Node,
         options: NodeOptions,
@@ -272,7 +268,7 @@ impl ClusterSetup for RabbitMqSetup {
         let options = NodeOptions { data: options.data.join(DATA_DIR), ..options };
         start_broker(options, tls, |host| {
             let stop = wait_for_shutdown(host.started(), shutdown);
-            rabbitmq_broker::run_broker_with(host, config, start_options, stop)
+            rabbitmq_broker::run_broker(host, config, start_options, stop)
         })
     }
 

@@ -13,7 +13,7 @@ use host::sim::{Latency, World, WorldOptions};
 use host::{Address, Host, Notify};
 use odradek_activemq_broker::{
     AMQP_PORT, Config, Flaws, OPENWIRE_PORT, OPENWIRE_PROPERTY, PRODUCER_ID_ANNOTATION, PRODUCER_SEQUENCE_ANNOTATION,
-    STOMP_PORT, run_broker_until,
+    STOMP_PORT, run_broker,
 };
 use trace::{BrokerList, EventId, EventKind, Name, broker_name};
 
@@ -79,7 +79,7 @@ impl Cluster {
             let config = config.clone();
             world.add_node(broker_name(id), move |host| {
                 let stop = stop.clone();
-                run_broker_until(host, config.clone(), async move {
+                run_broker(host, config.clone(), async move {
                     stop.notified().await;
                     ROOT
                 })

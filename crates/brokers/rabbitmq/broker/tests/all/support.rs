@@ -9,7 +9,7 @@ use std::time::Duration;
 use host::sim::{Latency, World, WorldOptions};
 use host::{Address, Host, Notify};
 use odradek_rabbitmq_broker::{
-    AMQP_PORT, Config, DISTRIBUTION_PORT, Flaws, MANAGEMENT_PORT, StartOptions, Version, run_broker_with,
+    AMQP_PORT, Config, DISTRIBUTION_PORT, Flaws, MANAGEMENT_PORT, StartOptions, Version, run_broker,
 };
 use rabbitmq_client::{
     AMQPValue, Channel, ClientConfig, Connection, Content, Delivery, Event, FieldTable, Method, Properties, request,
@@ -96,7 +96,7 @@ impl Cluster {
                 let stop = stop.clone();
                 let mut options = StartOptions::clone(&options.borrow());
                 options.management_port = Some(MANAGEMENT_PORT);
-                run_broker_with(host, config.clone(), options, async move {
+                run_broker(host, config.clone(), options, async move {
                     stop.notified().await;
                     ROOT
                 })

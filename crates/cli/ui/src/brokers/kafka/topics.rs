@@ -62,7 +62,7 @@ fn described(topic: &Topic) -> Option<DescribedTopic> {
     let mut described = DescribedTopic::new(line, topic.partitions.value, topic.replication.value as usize);
     described.replicas = (0..).zip(topic.assignment.iter().cloned()).collect();
     for (name, entry) in &topic.settings.entries {
-        if let Some(value) = plan::setting(Scope::Topic, name).and_then(|it| it.read(&entry.value).ok()?) {
+        if let Some(value) = plan::kafka::setting(Scope::Topic, name).and_then(|it| it.read(&entry.value).ok()?) {
             described.config.set(name, value);
         }
     }

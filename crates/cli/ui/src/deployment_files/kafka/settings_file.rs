@@ -188,5 +188,5 @@ impl SettingsFile {
 
 /// Whether `serve` has a setting that a scenario lacks, such as max.connections.
 fn is_serve_only(name: &str) -> bool {
-    ClusterSettings::has(name) && !plan::setting(Scope::Cluster, name).is_some_and(plan::Setting::implemented)
+    ClusterSettings::has(name) && !plan::kafka::setting(Scope::Cluster, name).is_some_and(plan::Setting::implemented)
 }

@@ -64,7 +64,7 @@ impl Describe for Cluster {
 
 fn version(cluster: &Cluster) -> Line {
     let version = &cluster.version.value;
-    let setting = plan::setting(Scope::Broker, "inter.broker.protocol.version");
+    let setting = plan::kafka::setting(Scope::Broker, "inter.broker.protocol.version");
     let modelled = setting.and_then(|setting| setting.read(version).ok().flatten()).map(|value| value.to_string());
     let text = match modelled.filter(|modelled| !format!("{version}.").starts_with(&format!("{modelled}."))) {
         Some(modelled) => format!("Kafka {version}, simulated as {modelled}"),

@@ -44,7 +44,7 @@ pub(super) fn shared_config(layout: &Layout<'_>) -> Result<Config, Error> {
 }
 
 fn modelled_version(cluster: &Cluster) -> Result<Value, Error> {
-    match plan::setting(Scope::Broker, VERSION).map(|it| it.read(&cluster.version.value)) {
+    match plan::kafka::setting(Scope::Broker, VERSION).map(|it| it.read(&cluster.version.value)) {
         Some(Ok(Some(modelled))) => Ok(modelled),
         _ => Err(Error::Unsupported(format!("{}: the version of Kafka is not known", cluster.version.origin))),
     }

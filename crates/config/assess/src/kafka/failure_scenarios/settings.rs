@@ -8,7 +8,7 @@ pub(super) fn config(settings: &Settings, scope: Scope, keep: impl Fn(&str) -> b
     let mut config = Config::new(scope);
     for (name, entry) in settings.entries.iter().filter(|(name, _)| keep(name)) {
         // A cluster has only valid values. Names such as `group.id` are keys of a scenario, and no settings.
-        if let Some(Ok(Some(value))) = plan::setting(scope, name).map(|setting| setting.read(&entry.value)) {
+        if let Some(Ok(Some(value))) = plan::kafka::setting(scope, name).map(|setting| setting.read(&entry.value)) {
             config.set(name, value);
         }
     }

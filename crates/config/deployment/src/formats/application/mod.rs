@@ -66,7 +66,9 @@ fn recognises(file: &File<'_>) -> bool {
     // A file that a framework loads by its name may have only the application's own keys.
     let is_foreign = |key: &str| {
         matches!(key, "kind" | "bootstrap.servers")
-            || [Scope::Producer, Scope::Consumer, Scope::Cluster].iter().any(|it| plan::setting(*it, key).is_some())
+            || [Scope::Producer, Scope::Consumer, Scope::Cluster]
+                .iter()
+                .any(|it| plan::kafka::setting(*it, key).is_some())
     };
     let has_no_foreign_key = |document: &Document| !document.entries.iter().any(|entry| is_foreign(&entry.key));
     has_extension

@@ -39,7 +39,7 @@ impl<'a> Environment<'a> {
         }
         // Each part of a name is a map of its own, so each name has its own path.
         let is_client = |scope| matches!(scope, plan::Scope::Producer | plan::Scope::Consumer);
-        let names = plan::all_settings().filter(|setting| is_client(setting.scope)).map(|setting| setting.name);
+        let names = plan::kafka::all_settings().filter(|setting| is_client(setting.scope)).map(|setting| setting.name);
         let cases = names.map(|name| (name, self.addition(&format!("{prefix}.{name}"), "{value}", beside)));
         let template = format!("set {prefix}.{{name}} to {{value}}");
         EditSite::new(beside.location.clone(), EditKind::Instruction, template).with_cases(cases)

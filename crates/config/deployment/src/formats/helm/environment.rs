@@ -64,7 +64,7 @@ pub(super) fn variables(list: &Entry) -> impl Iterator<Item = Variable<'_>> {
         let rest = entry.node.text()?.strip_prefix("KAFKA_")?;
         let prefixed = rest.strip_prefix("CFG_");
         let setting = prefixed.unwrap_or(rest).to_ascii_lowercase().replace('_', ".");
-        let is_setting = prefixed.is_some() || plan::setting(Scope::Cluster, &setting).is_some();
+        let is_setting = prefixed.is_some() || plan::kafka::setting(Scope::Cluster, &setting).is_some();
         is_setting.then_some(Variable { entry, setting, has_prefix: prefixed.is_some(), item })
     })
 }
@@ -85,7 +85,7 @@ pub(super) fn read(values: &Values, ineffective: &mut Vec<Message>) -> Result<Se
                 Sourced::at(kubernetes_values::text(entry)?, entry.location.clone(), template)
                     .edited_by(values.set(&[setting.key], placeholder))
             }
-            None if plan::setting(Scope::Cluster, setting.name).is_none() => continue,
+            None if plan::kafka::setting(Scope::Cluster, setting.name).is_none() => continue,
             None => Sourced::default_of(setting.default, CHART)
                 .with_site(Some(values.addition(&[setting.key], placeholder))),
         };

@@ -70,7 +70,7 @@ pub(super) fn report(values: &Values, chart: &Chart, ineffective: &mut Vec<Messa
     }
     for entry in values.root.entries().iter().filter(|entry| CHART_SETTINGS.iter().all(|it| it.key != &*entry.key)) {
         let setting = dotted(&entry.key);
-        if plan::setting(Scope::Cluster, &setting).is_some() && &*entry.key != "interBrokerProtocolVersion" {
+        if plan::kafka::setting(Scope::Cluster, &setting).is_some() && &*entry.key != "interBrokerProtocolVersion" {
             stale.push((vec![&entry.key], advice(values, chart, &setting)));
         }
     }

@@ -34,7 +34,7 @@ const BITNAMI_ALIASES: &str = "
 
 /// Whether the value of a setting can change a result.
 pub(crate) fn matters(setting: &str) -> bool {
-    NODE_SETTINGS.contains(&setting) || plan::setting(Scope::Broker, setting).is_some()
+    NODE_SETTINGS.contains(&setting) || plan::kafka::setting(Scope::Broker, setting).is_some()
 }
 
 impl Image {
@@ -60,7 +60,7 @@ impl Image {
     /// The simulated setting that an image of ZooKeeper makes of a variable. The images write `tickTime` as `TICK_TIME`.
     pub fn zookeeper_setting_name(&self, variable: &str) -> Option<&'static str> {
         let rest = variable.strip_prefix(self.prefix)?.replace('_', "");
-        let mut known = plan::all_settings().filter(|setting| setting.scope == Scope::ZooKeeper);
+        let mut known = plan::kafka::all_settings().filter(|setting| setting.scope == Scope::ZooKeeper);
         known.find(|setting| setting.name.eq_ignore_ascii_case(&rest)).map(|setting| setting.name)
     }
 

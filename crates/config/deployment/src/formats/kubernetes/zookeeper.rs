@@ -61,7 +61,7 @@ pub(super) fn configuration(
             list.iter().flat_map(|list| list.value.split([',', ';', ' ', '\n'])).filter(|it| it.contains(':'));
         servers.extend(addresses.map(|address| address.rsplit('=').next().unwrap_or(address).to_owned()));
     }
-    let is_simulated = |name: &str| plan::setting(plan::Scope::ZooKeeper, name).is_some();
+    let is_simulated = |name: &str| plan::kafka::setting(plan::Scope::ZooKeeper, name).is_some();
     let is_unresolved = |value: &str| value.contains(UNKNOWN) || has_placeholder(value);
     if let Some((name, entry)) =
         settings.entries.iter().find(|(name, it)| is_simulated(name) && is_unresolved(&it.value))

@@ -32,7 +32,7 @@ impl Kind {
     pub fn of(input: &Input) -> Option<Kind> {
         let properties = properties(input)?;
         let count = |is_sign: &dyn Fn(&Property) -> bool| properties.iter().filter(|it| is_sign(it)).count();
-        let has = |scope, property: &Property| plan::setting(scope, &property.name).is_some();
+        let has = |scope, property: &Property| plan::kafka::setting(scope, &property.name).is_some();
         let is_among = |names: &[&str], property: &Property| names.contains(&property.name.as_str());
         let is_of_client = |it: &Property| is_applied(Scope::Producer, it) || is_applied(Scope::Consumer, it);
         // Other programs have names such as `retries` too.

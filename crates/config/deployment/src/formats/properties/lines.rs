@@ -67,7 +67,7 @@ fn check_statements(input: &Input, stripped: &str) -> Result<(), Message> {
 
 fn matters(name: &str) -> bool {
     let scopes = [Scope::Cluster, Scope::Topic, Scope::Producer, Scope::Consumer];
-    scopes.into_iter().any(|scope| plan::setting(scope, name).is_some())
+    scopes.into_iter().any(|scope| plan::kafka::setting(scope, name).is_some())
         || [ROLES, VOTERS, BOOTSTRAP_SERVERS, ZOOKEEPER_CONNECT].contains(&name)
         || name.starts_with("server.")
 }

@@ -100,7 +100,7 @@ fn settings(channel: &Channel<'_, '_>, reader: &mut Reader<'_>) -> Result<Settin
     let (attributes, environment) = (&channel.attributes, channel.attributes.environment);
     let scope = if channel.is_incoming { Scope::Consumer } else { Scope::Producer };
     let own_keys: &[&str] = if channel.is_incoming { &[GROUP_ID, AUTO_COMMIT] } else { &[TRANSACTIONAL_ID] };
-    let is_simulated = |name: &str| plan::setting(scope, name).is_some() || own_keys.contains(&name);
+    let is_simulated = |name: &str| plan::kafka::setting(scope, name).is_some() || own_keys.contains(&name);
     let mut entries = std::collections::BTreeMap::<String, &Entry>::new();
     for prefix in [GLOBAL].into_iter().chain(attributes.prefixes.iter().rev().map(String::as_str)) {
         for entry in environment.below(prefix) {

@@ -54,7 +54,7 @@ impl<'a, 'b> Keys<'a, 'b> {
         let is_known = |scope, name: &str, value: &str| {
             let own_keys: &[&str] =
                 if scope == Scope::Producer { &[TRANSACTIONAL_ID] } else { &[GROUP_ID, AUTO_COMMIT] };
-            plan::setting(scope, name).is_some()
+            plan::kafka::setting(scope, name).is_some()
                 || scenario::is_harmless(scope, name, value)
                 || own_keys.contains(&name)
         };

@@ -64,7 +64,7 @@ pub(super) fn report_key(entry: &Entry, scope: Option<Scope>, reader: &mut Reade
     let location = entry.location.clone();
     match setting_named_by(entry) {
         Some((own_scope, name)) => {
-            let scope = scope.filter(|scope| plan::setting(*scope, name).is_some()).unwrap_or(own_scope);
+            let scope = scope.filter(|scope| plan::kafka::setting(*scope, name).is_some()).unwrap_or(own_scope);
             let text = format!("`{}` has no effect, because Spring Boot has no such key", entry.key);
             let help = format!("write `spring.kafka.{}.properties.{name}`", scope.name());
             reader.ineffective.push(Message::new(location, text).help(help));
@@ -82,7 +82,7 @@ fn setting_named_by(entry: &Entry) -> Option<(Scope, &'static str)> {
     let endings: Vec<String> = (1..=parts.len()).map(|count| parts[..count].iter().rev().copied().collect()).collect();
     let is_client = |scope| matches!(scope, Scope::Producer | Scope::Consumer);
     // Spring Boot has a key of its own for the addresses, and they change no assessment.
-    let settings = plan::all_settings().filter(|it| is_client(it.scope) && it.name != "bootstrap.servers");
+    let settings = plan::kafka::all_settings().filter(|it| is_client(it.scope) && it.name != "bootstrap.servers");
     let settings = settings.map(|it| (it.scope, it.name));
     settings.chain([(Scope::Consumer, super::settings::AUTO_COMMIT)]).find(|(_, name)| {
         let name = relaxed(name).replace('.', "");

@@ -109,7 +109,7 @@ fn find(name: &str, queue_type: QueueType, is_version_3: bool) -> Result<&'stati
         let problem = unknown("queue argument", name, QUEUE_ARGUMENTS.iter().map(|argument| argument.name));
         let help = match problem.help {
             _ if name == "x-queue-type" => "write `type` beside `arguments`".to_owned(),
-            _ if plan::all_settings().any(|setting| setting.name == name) => equivalents::name_help(name),
+            _ if plan::kafka::all_settings().any(|setting| setting.name == name) => equivalents::name_help(name),
             help => help.unwrap_or_else(|| "`odradek explain arguments` lists those that are supported".to_owned()),
         };
         return Err(Problem::with_help(problem.message, help));

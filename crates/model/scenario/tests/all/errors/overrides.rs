@@ -34,7 +34,7 @@ fn set_changes_a_scenario_by_path() {
 
 #[test]
 fn every_setting_of_the_cluster_can_be_set_by_its_name() {
-    for setting in plan::all_settings().filter(|it| Scope::Cluster.accepts(it.scope) && it.implemented()) {
+    for setting in plan::kafka::all_settings().filter(|it| Scope::Cluster.accepts(it.scope) && it.implemented()) {
         let unset = setting.default == plan::Fallback::Unset;
         let value = if unset { "a".to_owned() } else { setting.default.value().to_string() };
         let flag = format!("cluster.config.{}={value}", setting.name);

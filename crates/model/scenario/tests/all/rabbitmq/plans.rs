@@ -203,7 +203,7 @@ fn a_live_core_is_a_majority_of_the_brokers() {
 #[test]
 fn every_setting_has_a_valid_default_and_a_name_that_kafka_lacks() {
     for setting in System::RabbitMq.catalogue().settings.iter().copied().flatten() {
-        assert!(::plan::all_settings().all(|other| other.name != setting.name), "{}", setting.name);
+        assert!(::plan::kafka::all_settings().all(|other| other.name != setting.name), "{}", setting.name);
         if setting.default.value() != Value::Unset {
             Config::new(setting.scope).set(setting.name, setting.default.value()); // panics if it does not fit
         }

@@ -18,7 +18,11 @@ use crate::{ClusterSettings, Layout, Node, ServeError};
 /// A broker's first log directory, within its folder.
 pub(crate) const LOG_DIR: &str = "data";
 
-/// Implements [`DataDirectory::claim`](crate::DataDirectory::claim) for the directory `root`.
+/// Checks that a Kafka cluster may start on the directory `root`, and records the cluster in the manifest. `nodes` are the nodes
+/// that this process runs. Returns the brokers that are added to an existing cluster.
+///
+/// # Errors
+/// If the directory holds another cluster or foreign files, or another process runs one of `nodes`. Nothing is changed then.
 pub(crate) fn claim(
     root: &Path,
     layout: &Layout,

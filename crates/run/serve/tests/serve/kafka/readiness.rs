@@ -33,10 +33,10 @@ fn a_cluster_is_not_ready_while_a_high_watermark_is_behind_the_committed_records
         Readiness::Waiting(reasons) => reasons.iter().any(|reason| reason.starts_with("orders/0: the high watermark")),
         Readiness::Ready { .. } => panic!("ready, though the records cannot be read"),
     };
-    let cluster_probe = Probe::start(&served.layout, &nodes);
+    let cluster_probe = served.probe(&nodes);
     until("the partition is named", || is_behind(&cluster_probe));
     // A broker that is probed alone waits too, now that all others serve.
-    let broker_probe = Probe::start(&served.layout, &[Node::Broker(1)]);
+    let broker_probe = served.probe(&[Node::Broker(1)]);
     until("the partition is named", || is_behind(&broker_probe));
     served.cluster.set_link_faults(Vec::new());
     until("the cluster is ready", || cluster_probe.is_ready() && broker_probe.is_ready());
@@ -65,7 +65,7 @@ fn an_open_transaction_is_a_warning_and_does_not_delay_ready() {
     });
     producer.result();
     let served = served.restart();
-    let probe = Probe::start(&served.layout, &served.layout.nodes());
+    let probe = served.probe(&served.layout.nodes());
     until("the cluster is ready", || probe.is_ready());
     let Readiness::Ready { warnings } = probe.readiness() else { unreachable!("a ready probe stays ready") };
     assert_eq!(warnings.len(), 1, "{warnings:?}");

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use host::real::{NodeExit, SharedRecorder};
+use odradek_serve::{ClusterSetup, KafkaSetup};
 use serve::{Cluster, ClusterSettings, DataDirectory, ExitedNode, Layout, LayoutOptions, Node, Options, Probe};
 use trace::{Event, EventKind, Mode};
 
@@ -43,6 +44,11 @@ impl TestCluster {
         served
     }
 
+    /// Starts polling these nodes until they are ready.
+    pub fn probe(&self, nodes: &[Node]) -> Probe {
+        KafkaSetup { layout: self.layout.clone(), settings: self.settings.clone() }.probe(nodes)
+    }
+
     fn start_all(&mut self) {
         let nodes = self.layout.nodes();
         nodes.iter().for_each(|node| self.cluster.start(*node).unwrap());
@@ -61,7 +67,7 @@ impl TestCluster {
     }
 
     pub fn wait_until_ready(&self, nodes: &[Node]) {
-        let probe = Probe::start(&self.layout, nodes);
+        let probe = self.probe(nodes);
         until("the cluster is ready", || probe.is_ready());
     }
 

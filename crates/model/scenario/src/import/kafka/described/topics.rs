@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use plan::kafka::setting;
 use plan::secrets::hide_secrets;
 use plan::settings::Scope;
 use plan::tables::kafka::topic::is_internal;
-use plan::{Config, Problem, Value, limits, setting};
+use plan::{Config, Problem, Value, limits};
 
 use super::lines::{Record, records};
 use crate::systems::kafka::properties::harmless::is_harmless;

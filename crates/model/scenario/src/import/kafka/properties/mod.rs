@@ -10,10 +10,11 @@ mod unknown;
 
 use std::collections::BTreeMap;
 
+use plan::kafka::setting;
 use plan::secrets::{continuations, hide_secrets};
 use plan::settings::{Quoting, Scope};
 use plan::write::text;
-use plan::{Diagnostic, Problem, ScenarioError, Value, limits, setting};
+use plan::{Diagnostic, Problem, ScenarioError, Value, limits};
 
 use self::spring::Translation;
 use crate::systems::kafka::properties::format::{self, Property};

@@ -1,7 +1,8 @@
 //! Translates the `spring.kafka.*` keys of Spring Boot's application.properties to Kafka's names.
 
+use plan::kafka::setting;
 use plan::settings::{Kind, Scope};
-use plan::{Duration, Problem, setting};
+use plan::{Duration, Problem};
 
 use crate::systems::kafka::properties::format::Property;
 use crate::systems::kafka::properties::harmless::is_listed;

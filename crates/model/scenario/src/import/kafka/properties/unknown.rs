@@ -1,7 +1,8 @@
 //! Explains the names in a properties file that are unknown in its scope.
 
+use plan::Problem;
+use plan::kafka::setting;
 use plan::settings::{BROKER_DEFAULT_OF, Scope};
-use plan::{Problem, setting};
 use strsim::damerau_levenshtein;
 
 use super::{GROUP_ID, Unapplied, topology};
@@ -85,7 +86,7 @@ fn why_kafka_ignores(scope: Scope, property: &Property) -> Option<String> {
     if let Some(suggestion) = renamed.or_else(|| nearest_setting(scope, name)) {
         return Some(format!("did you mean `{suggestion}`? Kafka ignores a name that it does not know"));
     }
-    let owner = plan::all_settings().find(|setting| setting.name == name)?.scope.name();
+    let owner = plan::kafka::all_settings().find(|setting| setting.name == name)?.scope.name();
     Some(format!("it is a setting of a {owner}, and Kafka ignores it here"))
 }
 
@@ -93,7 +94,7 @@ fn why_kafka_ignores(scope: Scope, property: &Property) -> Option<String> {
 fn nearest_setting(scope: Scope, name: &str) -> Option<&'static str> {
     let dotted = name.to_ascii_lowercase().replace(['_', '-'], ".");
     let name = ["kafka.cfg.", "kafka."].iter().find_map(|prefix| dotted.strip_prefix(prefix)).unwrap_or(&dotted);
-    let known = plan::all_settings()
+    let known = plan::kafka::all_settings()
         .filter(|setting| scope.accepts(setting.scope) && name.len().abs_diff(setting.name.len()) <= 2);
     let distances = known.map(|setting| (damerau_levenshtein(name, &setting.name.to_ascii_lowercase()), setting.name));
     distances.min().filter(|(distance, _)| *distance <= 2.min(name.len() / 3)).map(|(_, name)| name)

@@ -2,7 +2,7 @@
 //!
 //! An entry is a name, a pattern with `*` at one end, or `NAME=VALUE` for a setting that is harmless only with that value.
 
-use plan::setting;
+use plan::kafka::setting;
 use plan::settings::Scope;
 
 /// Addresses, security, metrics and socket buffers.

@@ -1,6 +1,6 @@
 //! Translates librdkafka's names and values to those of Java's clients, which scenarios use.
 
-use plan::setting;
+use plan::kafka::setting;
 use plan::settings::Scope;
 
 use super::format::Property;

@@ -70,7 +70,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
 fn reason(name: &str, cluster: &Cluster) -> Option<&'static str> {
     let is_kraft = cluster.controllers > 0;
     let is_among = |prefixes: &[&str]| prefixes.iter().any(|prefix| name.starts_with(prefix));
-    if is_kraft && (is_among(&ZOOKEEPER_ONLY) || plan::setting(Scope::ZooKeeper, name).is_some()) {
+    if is_kraft && (is_among(&ZOOKEEPER_ONLY) || plan::kafka::setting(Scope::ZooKeeper, name).is_some()) {
         return Some("in a cluster with controllers");
     }
     if !is_kraft && is_among(&KRAFT_ONLY) {
