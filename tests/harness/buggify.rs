@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use ::plan::{BUGGIFY, Buggify, Options, Value};
+use ::plan::{BUGGIFY, Buggify, Value};
 use outcome::Verdict;
+use scenario::Options;
 use sim::RunRequest;
 use trace::{EventKind, Name, Phase};
 

@@ -3,8 +3,9 @@
 use std::fs;
 use std::process::Command;
 
-use ::plan::{Condition, Options};
+use ::plan::Condition;
 use harness::progress::Progress;
+use scenario::Options;
 use sim::RunRequest;
 use trace::Mode;
 

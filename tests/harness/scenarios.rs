@@ -7,6 +7,7 @@ use std::path::Path;
 
 use ::plan::Plan;
 use outcome::Verdict;
+use scenario::Options;
 use sim::{Outcome, RunRequest};
 
 use crate::support::{assert_signatures_are_listed, file, plan, read_file, run, take};

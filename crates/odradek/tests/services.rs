@@ -266,3 +266,16 @@ fn a_timeout_that_the_client_ignores_makes_a_run_incomplete_and_another_ignored_
     let harmless = record_with("socket.max.fails");
     assert!(harmless.reason.starts_with("PASS"), "{}", harmless.reason);
 }
+
+#[test]
+#[should_panic(expected = "invalid key")]
+fn a_record_that_cannot_be_encoded_is_refused_before_the_run() {
+    let keys = "key = \"k{k}\"\nkey_format = \"long\"";
+    Cluster::from_toml(CLUSTER.replace("value = \"20B\"", keys)).run(0);
+}
+
+#[test]
+#[should_panic(expected = "invalid schema")]
+fn an_invalid_schema_of_the_expectations_is_refused_before_the_run() {
+    Cluster::from_toml(format!("{CLUSTER}[expect.schemas]\norders.text = \"message {{\"")).run(0);
+}

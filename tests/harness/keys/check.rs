@@ -130,7 +130,7 @@ fn sweep(document: &Table) -> String {
 /// Checks that the plan has a "has no effect" warning for the key if and only if `expected` is true.
 fn require_warning(plan: &Plan, key: &Key, expected: bool) -> Result<(), String> {
     let text = format!("`{}` has no effect", key.name);
-    let is_warned = scenario::warnings(&plan).iter().any(|warning| warning.message.contains(&text));
+    let is_warned = scenario::warnings(plan).iter().any(|warning| warning.message.contains(&text));
     let source = "crates/model/scenario/src/systems/kafka/warnings/unapplied.rs";
     require(is_warned == expected, || match expected {
         true => format!("not applied, and the parser does not warn: see {source}"),

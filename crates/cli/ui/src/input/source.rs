@@ -97,3 +97,22 @@ fn standard_input() -> Result<Source, CliError> {
     let text = encoding::decode(&bytes).map_err(|reason| CliError::input(format!("error: {name}: {reason}")))?;
     Ok(Source { name: name.into(), text, folder: current_folder() })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_record_or_a_schema_that_the_encoders_refuse_is_an_error_of_the_scenario() {
+        let start = "schema = 1\nname = 's'\nintent = 'i'\ncluster = { brokers = 1, controllers = 1 }\ntopic = [{ name = 't' }]\n\
+                     [[producer]]\nname = 'p'\ntopic = 't'\nrate = '1/s'\n";
+        for (rest, message) in [
+            ("key = 'k{k}'\nkey_format = 'long'", "invalid key"),
+            ("value = '9B'\n[expect.schemas]\nt.text = 'message {'", "invalid schema"),
+        ] {
+            let source = Source::unwritten(Path::new("s.toml"), &format!("{start}{rest}"));
+            let error = source.parse(&Options::default()).expect_err(rest).to_string();
+            assert!(error.contains(message), "{error}");
+        }
+    }
+}

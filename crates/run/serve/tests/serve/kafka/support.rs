@@ -5,8 +5,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use host::real::{NodeExit, SharedRecorder};
-use odradek_serve::{ClusterSetup, KafkaSetup};
-use serve::{Cluster, ClusterSettings, DataDirectory, ExitedNode, Layout, LayoutOptions, Node, Options, Probe};
+use serve::{
+    Cluster, ClusterSettings, ClusterSetup, DataDirectory, ExitedNode, KafkaSetup, Layout, LayoutOptions, Node,
+    Options, Probe,
+};
 use trace::{Event, EventKind, Mode};
 
 use super::load::{DEADLINE, until};
