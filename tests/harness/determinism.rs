@@ -75,7 +75,7 @@ fn an_unexpected_violation_has_the_same_time_with_and_without_a_trace() {
         .push(Condition::parse(plan::System::Kafka, "leader-epoch(orders/0) > 0", None).expect("a condition"));
     let found = [Mode::None, Mode::Ring].map(|trace| {
         let outcome = sim::run(&plan, RunRequest { trace, ..RunRequest::default() }).expect("the plan runs");
-        (outcome.record.fingerprint, outcome.digest().render(true))
+        (outcome.record.fingerprint.clone(), outcome.digest().render(true))
     });
     assert!(found[0].1.contains("VIOLATION never"), "{}", found[0].1);
     assert_eq!(found[0], found[1]);

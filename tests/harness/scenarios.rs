@@ -93,7 +93,7 @@ fn assert_variant_matches_snapshots(name: &str, variant: Option<String>, schedul
         return;
     }
     for schedule in schedules {
-        let outcome = run(SEEDS[0], Some(schedule)).1.outcome;
+        let outcome = run(SEEDS[0], Some(schedule)).1;
         if is_schedule_dependent || is_race {
             assert_eq!(outcome.record.verdict, Verdict::Pass, "{name}, {schedule}: {}", outcome.record.reason);
             continue;
@@ -148,7 +148,7 @@ fn scenarios_that_do_not_depend_on_zookeeper_pass_with_kraft() {
             let set = vec!["cluster.controllers=3".to_owned()];
             let plan = plan(name, 1, None, &Options { variant: variant.clone(), set, ..Options::default() });
             let outcome = run_variant(&plan, variant);
-            assert_signatures_are_listed(&plan, outcome);
+            assert_signatures_are_listed(&plan, &outcome);
             let digest = outcome.digest().render(false);
             assert_eq!(outcome.record.verdict, Verdict::Pass, "{label}: {}\n{digest}", outcome.record.reason);
             assert_matches_snapshot(name, Some("kraft"), &plan, &outcome);

@@ -6,7 +6,6 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use encoding::Charset;
-use harness::options::RunOptions;
 use harness::services::user::{Broken, Check, ObserverFn, UserServices};
 use plan::{Diagnostic, Plan};
 use scenario::{Destination, Options, Properties, Scenario};

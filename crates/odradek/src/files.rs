@@ -5,7 +5,6 @@ use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
 use encoding::Charset;
-use outcome::Outcome;
 use plan::Plan;
 use sim::Outcome;
 use trace::TraceWriter;

@@ -1,8 +1,9 @@
 //! The harms that the test adds to a passing plan, and the signatures that name them.
 
-use outcome::{Outcome, Verdict};
+use harness::phases::sabotage;
+use outcome::Verdict;
 use plan::{Consumer, Duration, FailurePolicy, Failures, Plan, Reaction, System};
-use sim::sabotage;
+use sim::Outcome;
 
 /// A defect of a service or a broker. Each begins near the end of chaos, so that the plan's faults keep their effects.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

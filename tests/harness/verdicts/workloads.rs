@@ -1,6 +1,5 @@
 //! Checks bursts, records without a key, and the warnings about the order of a key and about shared groups.
 
-use ::plan::Plan;
 use outcome::{Verdict, Warning};
 use sim::{Outcome, RunRequest};
 

@@ -21,11 +21,10 @@ impl Encoders for AllEncoders {
 
     /// Tries each sample, the keys, and record numbers of each length up to the run's last.
     fn check_records(&self, plan: &Plan, producer: &Producer) -> Result<(), InvalidRecord> {
-        let Some(input) = plan.inputs.get(&producer.name) else { return Ok(()) };
+        let Some(input) = &producer.input else { return Ok(()) };
         let generator = Generator::new(plan, producer, producer.count - 1).map_err(|error| invalid(error, None))?;
         let mut generator = generator.expect("the producer has an input");
-        let last =
-            plan.phases.end().nanos() / producer.rate.interval().nanos().max(1) + plan.burst_records(&producer.name);
+        let last = plan.phases.end().nanos() / producer.rate.interval().nanos().max(1) + producer.burst_records();
         let last_key = producer.keys.saturating_sub(1);
         let numbers = (0..20).map(|exponent| 10_u64.pow(exponent)).take_while(|n| *n < last).chain([last]);
         let examples = (0..input.samples.len().max(1)).map(|sample| (0, 0, sample));

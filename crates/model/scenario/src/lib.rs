@@ -31,6 +31,7 @@ pub use self::help::kafka::write_errors::{WRITE_ERRORS, WriteError};
 pub use self::help::templates::ProgramTemplate;
 pub use self::import::kafka::described::{DescribedCluster, DescribedTopic, Remark, scenario_of};
 pub use self::import::kafka::properties::{Destination, Properties, Topology, Unapplied};
+pub use self::options::{Folder, Options, ReadFile};
 pub use self::read::variants::Variant;
 #[cfg(not(target_arch = "wasm32"))]
 pub use self::syntax::secret_files::Place as SecretPlace;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use outcome::Outcome;
+use sim::Outcome;
 
 /// Record counts may differ by this much or by half, since two runs never have the same records in flight.
 const RECORD_TOLERANCE: f64 = 20.0;

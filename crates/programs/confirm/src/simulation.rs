@@ -1,6 +1,7 @@
 //! Runs the simulation that the real run is compared with.
 
 use plan::Plan;
+use sim::{Outcome, RunRequest};
 use trace::Mode;
 
 use crate::brokers::system_of;

@@ -5,8 +5,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use host::real::RealWorld;
-use outcome::Outcome;
 use plan::{Condition, Fault, Plan};
+use sim::Outcome;
 use trace::Event;
 
 use crate::error::ConfirmError;

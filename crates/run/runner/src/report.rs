@@ -55,23 +55,10 @@ impl Report {
         Report {
             explanation: Explanation::of_run(plan, &outcome.record, &outcome.story),
             chaos_start: plan.phases.chaos_starts().nanos(),
-            services: Vec::new(),
-            digest: String::new(),
-            tables: String::new(),
-            traced_violations: 0,
-            measures: None,
-            system: stored_name(cluster_system(plan)).into(),
-            lacks_confirms: plan.producers.iter().flat_map(|it| &it.publisher).any(|publisher| !publisher.confirms),
-            programs: None,
-            coverage: None,
-            consulted_flaws: Vec::new(),
-            cpu_seconds: 0.0,
-            total_cpu_seconds: 0.0,
-            warmup_seconds: 0.0,
-            error: None,
-            same: None,
-            rests_on_cache: false,
-            retries: Vec::new(),
+            lacks_confirms: plan.producers.iter().flat_map(|it| &it.publisher).any(|publisher| !publisher.confirms)
+                || outcome.programs.lacks_confirms,
+            outcome,
+            ..Report::default()
         }
     }
 

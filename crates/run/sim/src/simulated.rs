@@ -141,7 +141,7 @@ fn reference(plan: &Plan, request: &RunRequest) -> Result<Option<Reference>, Run
 
 /// Sends the events to the sink, from the time on at which no provisional queue can repeat the run.
 fn stream_events(world: &host::sim::World, plan: &Plan, sink: Option<EventSink>) {
-    if plan.provisional_queues.is_empty() {
+    if plan.queueing.queues.iter().all(|queue| !queue.is_provisional) {
         return sink.into_iter().for_each(|sink| world.stream_events(sink));
     }
     // The task exists without a sink too, so that tracing does not change the schedule.

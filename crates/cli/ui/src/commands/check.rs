@@ -50,7 +50,7 @@ fn check_file(arguments: &Check, path: &Path) -> Result<Status, CliError> {
         });
         let (left, right) = (left?.finished()?, right?.finished()?);
         let warnings = left.programs.map(|programs| programs.summary.warnings.paragraphs());
-        let (left, right) = (left.record, right.record);
+        let (left, right) = (left.outcome.record, right.outcome.record);
         if warnings.is_some() && programs::fails_at_start(&left) {
             let (reason, subject) = (state::one_line(&left.reason), programs::subject(&plan));
             writeln!(out, "{name}seed {seed}: {reason}\n{subject} does not work yet, so there is nothing to compare")?;

@@ -113,9 +113,9 @@ pub(super) fn with_stubs(arguments: &New, text: &str) -> Result<String, CliError
 
 /// The variants that follow the text of a new scenario.
 pub(super) fn search_variant(system: plan::System, text: &str, keeps_cluster: bool) -> String {
-    match Scenario::parse("", text).and_then(|scenario| scenario.resolve(1, None)) {
+    match Scenario::parse("", text, &Default::default()).and_then(|scenario| scenario.resolve(1, None)) {
         Ok(plan) if plan.has_programs() => scenario::search_variant_for_programs(&plan, keeps_cluster),
-        _ => system.search_variant(keeps_cluster),
+        _ => scenario::search_variant(system, keeps_cluster),
     }
 }
 

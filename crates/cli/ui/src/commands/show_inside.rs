@@ -79,10 +79,10 @@ pub fn show_at(arguments: &Show, events: &[Event], at: u64) -> Result<Status, Cl
     let (worker, mut job) = (&mut Worker::default(), Job::new(&plan, run_timeout(&plan)));
     if at >= plan.phases.settle_starts().nanos() {
         // Only a whole run shows whether its settle was extended.
-        job.retries = worker.run_with_display(&job, plan.name.clone())?.finished()?.retries;
+        job.retries = worker.run_with_display(&job, plan.name.clone())?.finished()?.outcome.retries;
     }
     job.inspection = Some(Inspection { moment: Moment::Event(event.id.0), subject });
-    let inspected = worker.run_with_display(&job, plan.name.clone())?.finished()?.inspected;
+    let inspected = worker.run_with_display(&job, plan.name.clone())?.finished()?.outcome.inspected;
     let inspected =
         inspected.ok_or_else(|| CliError::input(format!("error: --at: no node runs after {}", format_time(at))))?;
     let mut screen = Screen::default();

@@ -22,8 +22,9 @@ const CLUSTERS: [&str; 3] = [
 #[test]
 fn services_and_aliases_round_trip_on_every_broker_and_without_one() {
     for cluster in CLUSTERS.into_iter().chain([""]) {
-        let plan = Plan::parse("s", &format!("{SERVICES}{cluster}")).unwrap_or_else(|error| panic!("{error}"));
-        assert_eq!(Plan::parse("s", &plan.to_toml()).ok().as_ref(), Some(&plan), "{}", plan.to_toml());
+        let plan = odradek_scenario::parse_plan("s", &format!("{SERVICES}{cluster}"))
+            .unwrap_or_else(|error| panic!("{error}"));
+        assert_eq!(odradek_scenario::parse_plan("s", &plan.to_toml()).ok().as_ref(), Some(&plan), "{}", plan.to_toml());
         assert_eq!(plan.cluster.aliases.len(), usize::from(plan.has_cluster()));
         assert_eq!(plan.group("clients").unwrap(), ["web-0", "api-0", "api-1"]);
         assert_eq!(

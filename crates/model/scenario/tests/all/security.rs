@@ -68,7 +68,7 @@ fn passwords_are_hidden_if_they_overlap_or_are_escaped_and_placeholders_stay() {
     let env = "env = { A = '{password:c}', API_SECRET = 'hunt', B = 'hunt' }";
     let plan = parse("controllers = 1", &format!("{}{SERVICE}{env}", users.concat())).unwrap();
     assert_eq!(plan.masker().hide(r#"hunter-two "say\"when""#.into()), r#"********** "*********""#);
-    let masked = Plan::parse("header", &plan.document().masked()).unwrap();
+    let masked = odradek_scenario::parse_plan("header", &plan.document().masked()).unwrap();
     let env = &masked.programs().next().unwrap().env;
     assert_eq!(env.values().collect::<Vec<_>>(), ["{password:c}", "****", "hunt"]);
 }

@@ -106,7 +106,7 @@ pub(super) fn read(values: &Values, ineffective: &mut Vec<Message>) -> Result<Se
             // Kubernetes accepts only text as a variable's value.
             let value = Syntax::QuotedYaml.sourced(text.to_owned(), value, false);
             kubernetes_values::insert(&mut settings, Scope::Cluster, &setting, value)?;
-        } else if item.get("valueFrom").is_some() && plan::setting(Scope::Cluster, &setting).is_some() {
+        } else if item.get("valueFrom").is_some() && plan::kafka::setting(Scope::Cluster, &setting).is_some() {
             let text = format!("the value of {} is in another resource, which cannot be read", quote(name));
             return Err(Message::new(entry.location.clone(), text)
                 .help("write `value` instead of `valueFrom` in a copy of the file"));

@@ -24,7 +24,9 @@ pub(super) fn read(reader: &mut Reader, expect: &mut Table<'_>) -> IndexMap<Stri
         });
         let Some(text) = text else { continue };
         let schema = Schema { text, message };
-        if reader.report.check(item.span, check(&schema)).is_some() {
+        let result = reader.report.encoders.map_or(Ok(()), |encoders| encoders.check_schema(&schema));
+        let result = result.map_err(|reason| Problem::new(format!("invalid schema: {reason}")));
+        if reader.report.check(item.span, result).is_some() {
             schemas.insert(name.clone(), schema);
         }
     }

@@ -53,32 +53,14 @@ fn check_conflicts(plan: &Plan, producer: &Producer, input: &Input, table: &Item
     })
 }
 
-/// Tries each sample, the keys, and record numbers of each length up to the run's last.
-fn check_examples(plan: &Plan, producer: &Producer, input: &Input, table: &Item) -> Result<(), (Span, Problem)> {
-    let generator = Generator::new(plan, producer, producer.count - 1).map_err(|error| locate(&error, table, None))?;
-    let mut generator = generator.expect("the producer has an input");
-    let last = plan.phases.end().nanos() / producer.rate.interval().nanos().max(1) + producer.burst_records();
-    let last_key = producer.keys.saturating_sub(1);
-    let numbers = (0..20).map(|exponent| 10_u64.pow(exponent)).take_while(|n| *n < last).chain([last]);
-    let examples = (0..input.samples.len().max(1)).map(|sample| (0, 0, sample));
-    let examples = examples.chain((1..last_key.min(EXAMPLE_KEYS)).map(|k| (0, k, 0)));
-    for (n, k, sample) in examples.chain(numbers.map(|n| (n, last_key, 0))) {
-        let record = generator.record_with(n, k, sample, EXAMPLE_TIME);
-        let record = record.map_err(|error| locate(&error, table, input.samples.get(sample).map(|_| sample)))?;
-        check_sizes(&record, table)?;
-    }
-    Ok(())
-}
-
-fn check_sizes(record: &Record, table: &Item) -> Result<(), (Span, Problem)> {
-    let (key, message) = if record.properties.values().any(|value| value.len() > limits::ROUTING_KEY_BYTES) {
-        ("properties", format!("a property must have at most {} bytes", limits::ROUTING_KEY_BYTES))
-    } else if record.headers.iter().map(|(name, it)| name.len() + it.len()).sum::<usize>() > limits::HEADER_BYTES {
-        ("headers", format!("`headers` must have at most {} bytes in all", limits::HEADER_BYTES))
-    } else {
-        return Ok(());
-    };
-    Err((span_of(table, &[key]), Problem::new(message)))
+fn check_examples(
+    encoders: Option<&dyn Encoders>,
+    plan: &Plan,
+    producer: &Producer,
+    table: &Item,
+) -> Result<(), (Span, Problem)> {
+    let Some(encoders) = encoders else { return Ok(()) };
+    encoders.check_records(plan, producer).map_err(|invalid| locate(invalid, table))
 }
 
 /// Finds the key that causes an error: the innermost one on the path of a field, or else the samples.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ::plan::{ActiveMqClient, ClusterView, Core, DEAD_LETTER_QUEUE, Plan, RedeliveryPolicy, Selector, Source, System};
+use ::plan::{ActiveMqClient, ClusterView, Core, DEAD_LETTER_QUEUE, Plan, RedeliveryPolicy, Source, System};
 use odradek_scenario::{Scenario, explain};
 
 use super::{fault, parse, plan};

@@ -2,11 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use ::plan::{
-    Ack, ClusterView, Condition, Config, Core, Duration, Failures, Options, QueueType, Reaction, Selector, System,
-    Value,
-};
-use odradek_scenario::{QUEUE_ARGUMENTS, Scenario, explain};
+use ::plan::{Ack, ClusterView, Config, Core, Duration, Failures, QueueType, Reaction, System, Value};
+use odradek_scenario::{Options, QUEUE_ARGUMENTS, Scenario, explain};
 
 use super::{MAIL, fault, parse, plan};
 use crate::support::assert_round_trips;

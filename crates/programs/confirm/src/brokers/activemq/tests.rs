@@ -5,8 +5,8 @@ use std::sync::LazyLock;
 use original::activemq::launcher::SOURCES;
 use original::activemq::observer::Observer;
 use original::activemq::status::Status;
-use outcome::Outcome;
 use plan::{ActiveMqClient, Plan, STORE_NODE, System};
+use sim::Outcome;
 use state::ClusterState;
 use trace::{Event, EventId, EventKind, Name, StopReason, broker_name};
 
