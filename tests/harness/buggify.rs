@@ -19,7 +19,7 @@ fn fired(seed: u64, buggify: Vec<String>) -> (BTreeSet<Name>, Verdict, String) {
     plan.buggify = buggify;
     if seed.is_multiple_of(2) {
         // With this version, followers ask the leader for the diverging offset after each election.
-        plan.cluster.config.set("inter.broker.protocol.version", Value::Text("2.6".to_owned()));
+        plan.machines_mut().unwrap().config.set("inter.broker.protocol.version", Value::Text("2.6".to_owned()));
     }
     plan.expect.eventually.clear(); // the time bounds assume that no buggify mark slows the cluster
     let outcome = run_traced(&plan);
@@ -52,7 +52,7 @@ fn assert_all_family_marks_fire(runs: &[(&str, &[&str])]) {
     for (name, set) in runs {
         let set = set.iter().map(|it| (*it).to_owned()).collect();
         let mut plan = plan(&format!("search/{name}"), 1, None, &Options { set, ..Options::default() });
-        let marks = plan.system.catalogue().buggify.iter().filter(|mark| has_family(mark));
+        let marks = plan.system().catalogue().buggify.iter().filter(|mark| has_family(mark));
         plan.buggify = marks.map(|mark| mark.name.to_owned()).collect();
         let record = sim::run(&plan, RunRequest::default()).unwrap_or_else(|error| panic!("{error}")).record;
         assert_eq!(record.verdict, Verdict::Pass, "{name}: {}", record.reason);

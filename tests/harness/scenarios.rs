@@ -139,7 +139,7 @@ fn scenarios_that_do_not_depend_on_zookeeper_pass_with_kraft() {
         PLAIN.iter().filter(|name| !["rabbitmq/", "activemq/", "capacity/"].iter().any(|it| name.starts_with(it)));
     for name in take(of_kafka.filter(|name| !NOT_RERUN_WITH_KRAFT.contains(name)), 3) {
         for variant in variants(name) {
-            if plan(name, 1, None, &Options { variant: variant.clone(), ..Options::default() }).system
+            if plan(name, 1, None, &Options { variant: variant.clone(), ..Options::default() }).system()
                 != ::plan::System::Kafka
             {
                 continue;
@@ -556,7 +556,7 @@ fn every_flaw_of_a_queue_broker_has_a_scenario_that_switches_it_on_and_expects_i
     let systems = [::plan::System::RabbitMq, ::plan::System::ActiveMq];
     for flaw in systems.iter().flat_map(|system| system.catalogue().flaws) {
         let plan = plan(&format!("flaws/{}", flaw.name), 1, None, &Options::default());
-        assert_eq!(plan.cluster.flaws, [flaw.name]);
+        assert_eq!(plan.machines().flaws, [flaw.name]);
         assert!(plan.expect.violation.iter().any(|it| it.starts_with(flaw.caught_by)), "{}", flaw.name);
     }
 }

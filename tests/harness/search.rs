@@ -74,7 +74,7 @@ fn each_feature_that_no_search_scenario_uses_is_listed_with_a_reason() {
     let mut used = BTreeSet::new();
     for plan in plans(150) {
         used.extend(plan.faults.iter().map(|fault| format!("fault {}", fault.kind.name())));
-        add_keys(plan.system, "", &Value::Table(plan.to_toml().parse::<Table>().unwrap()), &mut used);
+        add_keys(plan.system(), "", &Value::Table(plan.to_toml().parse::<Table>().unwrap()), &mut used);
     }
     let groups: BTreeMap<String, Vec<Unsearched>> = toml::from_str(&read_file(UNSEARCHED)).unwrap();
     let groups: Vec<Unsearched> = groups.into_values().flatten().collect();

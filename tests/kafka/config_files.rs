@@ -92,7 +92,7 @@ fn assert_settings(config: &Config, expected: &str) {
 fn latin_1_upper_case_and_any_order_of_assignors_are_accepted() {
     let cases = Cases::new("accepted");
     assert_settings(
-        &cases.with("latin1-comment.properties").assert_warnings(&[]).cluster.config,
+        &cases.with("latin1-comment.properties").assert_warnings(&[]).machines().config,
         "min.insync.replicas=2",
     );
     assert!(cases.with("producer.w=upper-case.properties").assert_warnings(&[]).producers[0].config.gives("acks"));
@@ -183,10 +183,13 @@ fn properties_takes_the_settings_of_brokers_topics_and_clients_from_other_format
     let compose = file("tests/cases/assess/compose-apache-anchors.yml").display().to_string();
     let result = cases.with(&compose);
     assert!(result.messages.contains("`cedar` has another `min.insync.replicas`"), "{}", result.messages);
-    assert_settings(&result.plan.unwrap().cluster.config, "min.insync.replicas=2 offsets.topic.replication.factor=1");
+    assert_settings(
+        &result.plan.unwrap().machines().config,
+        "min.insync.replicas=2 offsets.topic.replication.factor=1",
+    );
 
     let plan = cases.with_text("topic.orders=", MANIFESTS).assert_warnings(&[]);
-    assert_settings(&plan.topics[0].config, "retention.ms=60000");
+    assert_settings(&plan.topics()[0].config, "retention.ms=60000");
     cases.with_text("producer.w=", MANIFESTS).assert_refused("describes no producer");
 
     let spring = "spring:\n  kafka:\n    producer:\n      batch-size: 32KB\n";
@@ -209,7 +212,7 @@ fn new_takes_the_topics_of_a_folder_and_skips_its_other_files() {
     }
     std::os::unix::fs::symlink("..", cases.0.0.join("k8s/kafka/loop")).unwrap();
     let plan = cases.plan_from_topics("k8s").assert_warnings(&[]);
-    let topics: Vec<_> = plan.topics.iter().map(|it| (it.name.as_str(), it.partitions, it.replication)).collect();
+    let topics: Vec<_> = plan.topics().iter().map(|it| (it.name.as_str(), it.partitions, it.replication)).collect();
     assert_eq!(topics[..2], [("audit", 1, 3), ("orders", 4, 2)]);
 }
 
@@ -286,14 +289,14 @@ fn no_message_quotes_a_secret() {
 fn a_description_keeps_its_placement_and_settings_in_every_form() {
     let cases = Cases::new("described");
     let plan = cases.plan_from_topics("topics-table-form.txt").assert_warnings(&[]);
-    assert_eq!((plan.cluster.brokers, &plan.topics[0].assignment), (4, &Some(vec![vec![1, 2, 3], vec![2, 3, 4]])));
-    assert_settings(&plan.topics[0].config, "min.insync.replicas=2");
+    assert_eq!((plan.machines().brokers, &plan.topics()[0].assignment), (4, &Some(vec![vec![1, 2, 3], vec![2, 3, 4]])));
+    assert_settings(&plan.topics()[0].config, "min.insync.replicas=2");
     let plan = cases.plan_from_topics("topics-wrapped.txt").assert_warnings(&[]);
-    assert_settings(&plan.topics[0].config, "min.insync.replicas=2 unclean.leader.election.enable=true");
+    assert_settings(&plan.topics()[0].config, "min.insync.replicas=2 unclean.leader.election.enable=true");
     let plan = cases.plan_from_topics("topics-empty-value.txt").assert_warnings(&[]);
-    assert_settings(&plan.topics[0].config, "cleanup.policy=delete retention.ms=-1");
+    assert_settings(&plan.topics()[0].config, "cleanup.policy=delete retention.ms=-1");
     let plan = cases.plan_from_topics("topics-one-partition-rf1.txt").assert_warnings(&[]);
-    assert_eq!(plan.topics[0].assignment, Some(vec![vec![1], vec![2, 3, 1], vec![3, 1, 2]]));
+    assert_eq!(plan.topics()[0].assignment, Some(vec![vec![1], vec![2, 3, 1], vec![3, 1, 2]]));
 }
 
 #[test]
@@ -318,7 +321,7 @@ fn a_replication_factor_that_was_raised_later_does_not_change_the_offsets_topic(
     let planned = cases.plan("topics-offsets-rf1", &["--properties", "offsets-raised-later.properties"]);
     let plan = planned
         .assert_warnings(&["offsets.topic.replication.factor is 3, but the scenario's own `__consumer_offsets` has 1"]);
-    assert_eq!(plan.topics[1].assignment, Some(vec![vec![1]]));
+    assert_eq!(plan.topics()[1].assignment, Some(vec![vec![1]]));
     cases.with("offsets-raised-later.properties").assert_warnings(&["is applied as in a new cluster"]);
 }
 

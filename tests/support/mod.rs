@@ -80,7 +80,7 @@ pub fn run_traced(plan: &Plan) -> Outcome {
 pub fn assert_signatures_are_listed(plan: &Plan, outcome: &Outcome) {
     for signature in outcome.record.violations.iter().map(|violation| &violation.signature) {
         let is_of_oracle = signature.split_once('/').is_some_and(|(oracle, _)| plan.oracles().contains(&oracle));
-        let is_listed = plan.system.signatures().contains(signature);
+        let is_listed = plan.system().signatures().contains(signature);
         assert!(
             is_listed || !is_of_oracle,
             "add `{signature}` to crates/model/plan/src/systems/kafka/signatures.rs or queue/signatures.rs"

@@ -182,7 +182,9 @@ impl PartRunner<'_> {
                 score.core_seconds += run.seconds;
                 let Some(catch) = Catch::among(bench.flaw, &run.findings) else { continue };
                 let mut without_flaw = plan.clone();
-                without_flaw.cluster.flaws.clear();
+                if let Some(machines) = without_flaw.machines_mut() {
+                    machines.flaws.clear();
+                }
                 if !self.run(&without_flaw)?.findings.is_empty() {
                     score.discounted += 1;
                     continue;

@@ -72,8 +72,8 @@ pub fn assert_deterministic(cluster: &Cluster, seed: u64) {
     let difference = divergence.map_or("one run ends before the other".to_owned(), |(one, other)| {
         format!(
             "first   {}\nsecond  {}",
-            state::format_event(plan.system, one),
-            state::format_event(plan.system, other)
+            state::format_event(plan.system(), one),
+            state::format_event(plan.system(), other)
         )
     });
     panic!(

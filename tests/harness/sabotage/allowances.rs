@@ -53,7 +53,7 @@ fn wrong_results(plan: &Plan, harms: &[Harm]) -> Vec<String> {
     let mut wrong: Vec<String> = allow.iter().filter(|it| !is_present(it)).map(|it| format!("no `{it}`")).collect();
     let control = run(plan).record;
     wrong.extend((control.verdict != Verdict::Pass).then(|| format!("no harm: {}", control.reason)));
-    for harm in harms.iter().filter(|harm| !allow.iter().any(|entry| is_related(**harm, plan.system, entry))) {
+    for harm in harms.iter().filter(|harm| !allow.iter().any(|entry| is_related(**harm, plan.system(), entry))) {
         let harmed = harm.add_to(plan);
         wrong.extend(harm.check(&harmed, &run(&harmed)).err());
     }
@@ -81,7 +81,7 @@ fn an_unrelated_harm_beside_an_allowance_fails_the_run_and_is_named() {
         let is_selected = |harm: &Harm| runs_all_seeds() || SAMPLE.contains(&(name, *harm));
         let harms: Vec<Harm> = Harm::ALL.into_iter().filter(is_selected).collect();
         if !harms.is_empty() {
-            wrong.extend(wrong_results(plan, &harms).iter().map(|it| format!("{}, {name}: {it}", plan.system)));
+            wrong.extend(wrong_results(plan, &harms).iter().map(|it| format!("{}, {name}: {it}", plan.system())));
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));

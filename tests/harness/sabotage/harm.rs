@@ -43,7 +43,7 @@ impl Harm {
 
     /// The beginnings of the signatures that name the harm in this plan.
     fn signatures(self, plan: &Plan) -> &'static [&'static str] {
-        let unfinished: &[&str] = match plan.system {
+        let unfinished: &[&str] = match plan.system() {
             System::Kafka => &["liveness/lag", "unseen/unfinished"],
             System::RabbitMq | System::ActiveMq => &["unseen/unfinished", "unseen/left-in-queue"],
         };

@@ -74,7 +74,7 @@ fn eligible_leader_replicas_are_refused_before_4_0_with_zookeeper_and_at_an_unkn
 #[test]
 fn a_stored_plan_for_4_0_has_eligible_leader_replicas_unless_it_states_the_level() {
     let level = |text: &str| {
-        scenario::parse_plan("plan.toml", text).unwrap().cluster.config.integer("eligible.leader.replicas.version")
+        scenario::parse_plan("plan.toml", text).unwrap().machines().config.integer("eligible.leader.replicas.version")
     };
     let written = eligible_leaders(Some("4.0"), None).unwrap().to_toml();
     assert_eq!(level(&written), 0);

@@ -144,14 +144,16 @@ impl FlawRunner<'_> {
 /// Returns the plan with `flaw` switched on and nothing else changed, or `None` if its cluster cannot have the flaw.
 pub fn with_flaw(plan: &Plan, flaw: &Flaw) -> Option<Plan> {
     let mut plan = plan.clone();
-    if plan.system == System::Kafka {
-        if flaw.needs_controllers() && plan.cluster.controllers == 0 {
+    let is_kafka = plan.system() == System::Kafka;
+    let machines = plan.machines_mut()?;
+    if is_kafka {
+        if flaw.needs_controllers() && machines.controllers == 0 {
             return None;
         }
-        let version = plan.cluster.config.value(KAFKA_VERSION);
-        plan.cluster.config.set(KAFKA_VERSION, version);
+        let version = machines.config.value(KAFKA_VERSION);
+        machines.config.set(KAFKA_VERSION, version);
     }
-    plan.cluster.flaws.push(flaw.name.to_owned());
+    machines.flaws.push(flaw.name.to_owned());
     Some(plan)
 }
 
@@ -164,8 +166,8 @@ mod tests {
     fn switching_a_flaw_on_keeps_the_kafka_version() {
         let flawed = with_flaw(&plan(), ::plan::flaw("no-dir-fsync").unwrap()).unwrap();
         let flawed = scenario::parse_plan("plan.toml", &flawed.to_toml()).unwrap();
-        assert_eq!(flawed.cluster.flaws, ["no-dir-fsync"]);
-        assert_eq!(flawed.cluster.config.value(KAFKA_VERSION), plan().cluster.config.value(KAFKA_VERSION));
+        assert_eq!(flawed.machines().flaws, ["no-dir-fsync"]);
+        assert_eq!(flawed.machines().config.value(KAFKA_VERSION), plan().machines().config.value(KAFKA_VERSION));
     }
 
     #[test]

@@ -28,7 +28,7 @@ impl ScenarioSet {
             let text = input::text(&file)?;
             for scenario in variants(&file.display().to_string(), &text)? {
                 let plan = without_original(&scenario)?;
-                if plan.system == system {
+                if plan.system() == system {
                     set.text += &text;
                     set.scenarios.push(scenario);
                 }

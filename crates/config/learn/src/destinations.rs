@@ -24,27 +24,27 @@ const NAME: &str = r"([A-Za-z0-9][\w.-]*\w)";
 const NO_NAMES: [&str; 7] = ["error", "id", "name", "partition", "metadata", "leader", "configuration"];
 
 pub fn has_topics(plan: &Plan) -> bool {
-    Terms::of(plan.system).topic == "topic"
+    Terms::of(plan.system()).topic == "topic"
 }
 
 /// Whether a declaration of the scenario could contradict that of a program.
 pub fn programs_declare_queues(plan: &Plan) -> bool {
-    plan.system.keys_of("queue").any(|key| key.name == "provisional")
+    plan.system().keys_of("queue").any(|key| key.name == "provisional")
 }
 
 /// Declares a queue, or a topic with as many replicas as the others have, and otherwise as the broker would create it. Returns false if
 /// the scenario has it.
 pub fn declare(document: &mut Document, plan: &Plan, name: &str, comment: &str) -> bool {
-    let kind = Terms::of(plan.system).topic;
-    let is_planned = plan.topics.iter().any(|topic| topic.name == name) || plan.queueing.queue(name).is_some();
+    let kind = Terms::of(plan.system()).topic;
+    let is_planned = plan.topics().iter().any(|topic| topic.name == name) || plan.queueing().queue(name).is_some();
     if is_planned || document.has_table(kind, name) {
         return false;
     }
     let mut keys = format!("name = {}\n", text(name));
     if has_topics(plan) {
         let [partitions, replication] =
-            ["num.partitions", "default.replication.factor"].map(|it| plan.cluster.broker_config(1).integer(it));
-        let replication = plan.topics.iter().map(|topic| i64::from(topic.replication)).max().unwrap_or(replication);
+            ["num.partitions", "default.replication.factor"].map(|it| plan.machines().broker_config(1).integer(it));
+        let replication = plan.topics().iter().map(|topic| i64::from(topic.replication)).max().unwrap_or(replication);
         keys += &format!("partitions = {partitions}\nreplication = {replication}\n");
     } else if programs_declare_queues(plan) {
         keys += "provisional = true\n";
@@ -71,7 +71,7 @@ pub fn declare_missing(document: &mut Document, plan: &Plan, names: &BTreeSet<St
     let before = document.notes.len();
     for name in names.iter().filter(|_| plan.has_cluster()) {
         if declare(document, plan, name, "Learned: a service reported that this was missing.") {
-            let kind = Terms::of(plan.system).topic;
+            let kind = Terms::of(plan.system()).topic;
             document.notes.push(format!("the {kind} {name} is declared, because a program has reported it as missing"));
         }
     }

@@ -98,13 +98,13 @@ pub struct Additions {
 
 impl Additions {
     fn check(&self, plan: &Plan) -> Result<(), String> {
-        let has_properties = plan.system.keys_of("producer").any(|key| key.name == "properties");
+        let has_properties = plan.system().keys_of("producer").any(|key| key.name == "properties");
         if !plan.has_cluster() && !self.destinations.is_empty() {
             Err("error: --writes needs a broker, and the scenario has none".into())
         } else if plan.has_cluster() && !has_properties && !self.properties.is_empty() {
             Err(format!(
                 "error: --property: the records of {} have no properties\nhelp: use --header",
-                plan.system.title()
+                plan.system().title()
             ))
         } else {
             Ok(())

@@ -137,7 +137,7 @@ impl Start {
                     declare(document, &self.plan, &message.destination, "The queue of the sample.");
                 }
                 let is_for_stomp = self.inventory.steps.iter().any(|step| step.name.verb() == "SUBSCRIBE");
-                let keys = message.keys(self.plan.system, uniqueness, &delay(0), is_for_stomp);
+                let keys = message.keys(self.plan.system(), uniqueness, &delay(0), is_for_stomp);
                 let keys = with_unused_base(&keys, &document.text());
                 document.add_table("producer", "The input: messages like your sample.", &(head + &keys));
                 document.set_in_producer(&name, "headers", &self.additions.headers);

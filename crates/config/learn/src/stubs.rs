@@ -130,7 +130,7 @@ pub fn propose_stub(plan: &Plan, address: &str) -> Option<String> {
     let url = HttpUrl::parse(&format!("http://{address}")).ok()?;
     let is_known = plan.endpoints().iter().any(|it| url.names(it))
         || plan.nodes().contains(&url.host)
-        || !url.is_local() && plan.cluster.aliases.iter().any(|alias| alias.host == url.host);
+        || !url.is_local() && plan.machines().aliases.iter().any(|alias| alias.host == url.host);
     let scheme = match url.port {
         port if is_known || OTHER_PORTS.contains(&port) => return None,
         443 | 8443 => "https",

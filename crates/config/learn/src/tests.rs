@@ -353,7 +353,7 @@ impl Runner for NeedsTopics<'_> {
 
     fn run(&mut self, purpose: &str, plan: &Plan) -> Result<RunResult, String> {
         let needed = &["early", "early-too", "late"][..if plan.learning == Some(Learning::Start) { 2 } else { 3 }];
-        let Some(name) = needed.iter().find(|name| plan.topics.iter().all(|it| it.name != **name)) else {
+        let Some(name) = needed.iter().find(|name| plan.topics().iter().all(|it| it.name != **name)) else {
             return self.0.run(purpose, plan);
         };
         let inventory = Inventory { exits: vec!["api-0 ended".into()], ..Inventory::default() };

@@ -64,7 +64,7 @@ pub use tables::activemq::subscriptions::{Source, Subscription};
 pub use tables::bursts::Burst;
 pub use tables::caller::{Caller, HttpUrl};
 pub use tables::chaos::Chaos;
-pub use tables::cluster::{BrokerOverride, Cluster, MetadataNodes};
+pub use tables::cluster::{BrokerOverride, Cluster, Machines, MetadataNodes};
 pub use tables::consumer::{Commit, Consumer, Output};
 pub use tables::container::{self, Container};
 pub use tables::disk::Disk;

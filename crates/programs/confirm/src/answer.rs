@@ -41,7 +41,7 @@ impl Comparison {
         let (mut obstacles, mut notes) = (real.left_out.clone(), Vec::from_iter(real.version_note.clone()));
         // Random differences between the runs. They may explain a row that differs, but do not invalidate an agreement.
         let mut random_differences = system_of(plan).random_differences(plan, simulated, measured);
-        let product = plan.system.title();
+        let product = plan.system().title();
         for fault in &plan.faults {
             let label = format!("fault {} ({})", fault.id, fault.kind.name());
             let (ours, theirs) = (effect(fault, &simulated.events), effect(fault, &measured.events));
@@ -128,7 +128,7 @@ fn unequal_effect(
 
 /// Describes a random choice of a fault that came out differently in the real run, if any.
 fn unequal_random_choice(plan: &Plan, fault: &Fault, ours: &FaultEffect, theirs: &FaultEffect) -> Option<String> {
-    let product = plan.system.title();
+    let product = plan.system().title();
     // Controllers and ZooKeeper servers are interchangeable, but brokers lead different partitions or queues.
     if ours.target != theirs.target && ours.target.as_str().contains("broker-") {
         return Some(format!("it hit {} in the simulation and {} on real {product}", ours.target, theirs.target));
@@ -157,7 +157,7 @@ fn missing_evidence(simulated: &Outcome, measured: &Outcome) -> Vec<Obstacle> {
 fn unchecked_violations(plan: &Plan, simulated: &Outcome) -> Vec<Obstacle> {
     let unchecked = simulated.record.violations.iter().filter(|violation| !is_checked(plan, violation));
     let names: Set<String> = unchecked.map(violation_name).collect();
-    let reason = format!("the simulated run has it, and it cannot be checked on real {}", plan.system.title());
+    let reason = format!("the simulated run has it, and it cannot be checked on real {}", plan.system().title());
     names.iter().map(|name| Obstacle::new(format!("violation of {name}"), &reason)).collect()
 }
 

@@ -46,7 +46,9 @@ impl RealPlan {
         installation.release().adapt(&mut real, full_plan, simulated);
         real.left_out.extend(unobservable);
         real.left_out.extend(system_of(full_plan).unobservable_effects(simulated));
-        real.plan.cluster.flaws.clear();
+        if let Some(machines) = real.plan.machines_mut() {
+            machines.flaws.clear();
+        }
         real
     }
 }
@@ -104,7 +106,7 @@ fn keep_real_time_checks(plan: &mut Plan) -> Vec<Obstacle> {
     }
     // Selects oracles by exclusion, because an oracle that `always` names fails a run in which it is vacuous.
     let excluded = full_plan
-        .system
+        .system()
         .catalogue()
         .oracles
         .iter()
@@ -202,6 +204,6 @@ mod tests {
             assert_eq!(left_out(&real_plan("", &rest, Ok(None))), [named]);
         }
         let flawed = real_plan("flaws = ['canary']", "", Ok(None));
-        assert_eq!((left_out(&flawed), flawed.plan.cluster.flaws.len()), (vec!["flaw canary"], 0));
+        assert_eq!((left_out(&flawed), flawed.plan.machines().flaws.len()), (vec!["flaw canary"], 0));
     }
 }

@@ -146,7 +146,7 @@ async fn supervise(host: Host, mut stop: LocalBoxFuture<EventId>, world: RealWor
                 return wait_for_exit().await;
             }
         }
-        let Some(after) = real.plan.cluster.restart.filter(|_| trace::broker_id(name).is_some()) else { return };
+        let Some(after) = real.plan.machines().restart.filter(|_| trace::broker_id(name).is_some()) else { return };
         host.sleep(Duration::from_nanos(after.nanos())).await;
     }
 }

@@ -17,7 +17,9 @@ impl RealPlan {
         assert!(full_plan.original.is_selected(), "the plan names no original release");
         let (mut plan, skipped) = sim::without_faults(full_plan, |fault| support::unsupported_reason(full_plan, fault));
         plan.reseeds.clone_from(&full_plan.reseeds);
-        plan.cluster.flaws.clear();
+        if let Some(machines) = plan.machines_mut() {
+            machines.flaws.clear();
+        }
         plan.expect.violation.retain(|oracle| !support::is_unchecked(full_plan, oracle));
         plan.original.upgrades.retain(|id, _| skipped.iter().all(|it| it.fault != *id));
         system_of(full_plan).declare_choices(&mut plan, simulated);
@@ -52,7 +54,7 @@ mod tests {
 
     fn left_out(cluster: &str, rest: &str) -> Vec<String> {
         let real = RealPlan::for_original(&on_original(plan(&format!("controllers = 3\n{cluster}"), rest)), &[]);
-        assert!(real.plan.cluster.flaws.is_empty() && real.plan.buggify.is_empty());
+        assert!(real.plan.machines().flaws.is_empty() && real.plan.buggify.is_empty());
         real.left_out.into_iter().map(|obstacle| obstacle.what).collect()
     }
 
@@ -74,7 +76,7 @@ mod tests {
     fn the_original_gets_the_internal_topics_of_the_built_in_run() {
         let (plan, outcome) = simulated();
         let real = RealPlan::for_original(&on_original(plan), &outcome.events);
-        let offsets = real.plan.topics.iter().find(|topic| topic.name == OFFSETS_TOPIC).unwrap();
+        let offsets = real.plan.topics().iter().find(|topic| topic.name == OFFSETS_TOPIC).unwrap();
         assert_eq!(offsets.assignment.as_ref().map(Vec::len), Some(2));
         assert_eq!(scenario::parse_plan("plan.toml", &real.plan.to_toml()).unwrap(), real.plan);
     }

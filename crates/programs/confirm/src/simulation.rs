@@ -31,7 +31,7 @@ mod tests {
     #[test]
     fn the_real_run_gets_the_assignments_and_clean_exits_of_the_simulated_one() {
         let (plan, outcome) = simulated();
-        assert_eq!(plan.topics[0].assignment.as_ref().map(|partitions| partitions[0].len()), Some(3));
+        assert_eq!(plan.topics()[0].assignment.as_ref().map(|partitions| partitions[0].len()), Some(3));
         let internal = topics::internal_topics(&plan, &outcome.events);
         let sizes: Vec<_> = internal.iter().map(|topic| (topic.name, topic.assignment.len())).collect();
         assert_eq!(sizes, [(OFFSETS_TOPIC, 2)]);

@@ -40,7 +40,7 @@ impl<'a> Startup<'a> {
 
     fn report(&self, step: &str) {
         self.last_report.set(Instant::now());
-        let (product, seconds) = (self.real.plan.system.title(), self.started_at.elapsed().as_secs());
+        let (product, seconds) = (self.real.plan.system().title(), self.started_at.elapsed().as_secs());
         (self.progress)(&format!("{product} {}, {seconds} s: {step}", self.version));
     }
 
@@ -57,7 +57,7 @@ impl<'a> Startup<'a> {
             while !is_done(name)? {
                 let waiting = format!("{step} {}", names[index..].join(", "));
                 if Instant::now() > deadline {
-                    let system = self.real.plan.system;
+                    let system = self.real.plan.system();
                     return Err(ConfirmError::NotReady { system, seconds: STEP_TIMEOUT.as_secs(), waiting });
                 }
                 if self.last_report.get().elapsed() >= REPORT_INTERVAL {

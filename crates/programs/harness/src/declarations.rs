@@ -26,7 +26,7 @@ pub(crate) fn check_undeclared(run: &RunContext, judge: &Judge, cause: EventId) 
     let Some((name, node)) = absent.zip(run.programs().all_nodes().into_iter().find(|it| it.owner.is_none())) else {
         return;
     };
-    let kind = Terms::of(plan.system).topic;
+    let kind = Terms::of(plan.system()).topic;
     let message = format!(
         "the {kind} `{name}` never existed: the scenario has no [[{kind}]] of that name, and no program created it. \
          Correct the name, or add that [[{kind}]]"
@@ -38,18 +38,18 @@ pub(crate) fn check_undeclared(run: &RunContext, judge: &Judge, cause: EventId) 
 pub fn on_conflict(run: &RunContext, node: Name, (kind, name): (&str, &str), reply: &str, cause: EventId) {
     let RunContext { world, plan, state, .. } = run;
     let is_declared = match kind {
-        "queue" => plan.queueing.queue(name).is_some_and(|queue| queue.owner.is_none()),
-        _ => plan.queueing.exchange(name).is_some(),
+        "queue" => plan.queueing().queue(name).is_some_and(|queue| queue.owner.is_none()),
+        _ => plan.queueing().exchange(name).is_some(),
     };
     let Some(program) = run.programs().node(node).filter(|_| is_declared && !state.abort.initialized()) else {
         return;
     };
-    let is_provisional = kind == "queue" && plan.queueing.queue(name).is_some_and(|it| it.is_provisional);
+    let is_provisional = kind == "queue" && plan.queueing().queue(name).is_some_and(|it| it.is_provisional);
     if is_provisional && (plan.phases.programs_start.is_some() || world.now_ns() < plan.phases.chaos_starts().nanos()) {
         run.programs().conflicting_queue.replace(Some(name.to_owned()));
     }
     let remedy = match kind {
-        _ if plan.definitions.has_entry(kind, name) => "Change the program, or that entry of the definitions file",
+        _ if plan.definitions().has_entry(kind, name) => "Change the program, or that entry of the definitions file",
         "queue" => {
             "Remove that [[queue]], since flows and faults may name a queue that a program declares, or give it the \
              program's `type`, `durable` and `arguments`"

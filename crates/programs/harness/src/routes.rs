@@ -33,7 +33,7 @@ pub struct Directory {
 impl Directory {
     pub fn new(plan: &Plan) -> Directory {
         let endpoints = plan.endpoints();
-        let aliases = plan.cluster.aliases.iter().chain(endpoints.iter().flat_map(|it| &it.aliases));
+        let aliases = plan.machines().aliases.iter().chain(endpoints.iter().flat_map(|it| &it.aliases));
         let names = endpoints.iter().map(|it| it.name.clone()).chain(aliases.map(|it| it.host.clone()));
         let mut seen: Set<String> = [LOCALHOST.to_owned()].into_iter().collect();
         let hosts = with_spare_instances(plan).into_iter().chain(names).map(|name| name.to_ascii_lowercase());
@@ -86,7 +86,7 @@ impl Route {
             let listeners = run.listeners.iter().enumerate().filter(|(_, it)| it.is_balanced && !is_own);
             // The port of an alias leads to the first listener.
             let (index, listener) = listeners.take(count).find(|(_, listener)| {
-                let target = |port| follow(&run.plan.cluster.aliases, Some(listener.port), (host, port));
+                let target = |port| follow(&run.plan.machines().aliases, Some(listener.port), (host, port));
                 [port, run.plan.plain_port(port)].into_iter().any(|port| target(port) == Some(listener.port))
             })?;
             Some(Route::to_listener(balance(run, listener, turn), index, listener))

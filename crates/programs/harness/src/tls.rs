@@ -41,6 +41,6 @@ pub fn trust_variables(env: impl Fn(&str) -> Option<String>) -> Vec<(&'static st
 pub fn is_required(plan: &Plan, listener: &Listener) -> bool {
     match plan.stub(listener.nodes[0].as_str()) {
         Some(stub) => stub.tls,
-        None => listener.is_balanced && plan.cluster.tls,
+        None => listener.is_balanced && plan.machines().tls,
     }
 }

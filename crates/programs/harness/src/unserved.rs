@@ -24,11 +24,11 @@ const PORTS: [(u16, &str); 11] = [
 pub(super) fn refusal(plan: &Plan, host: &str, port: u16) -> (&'static str, String) {
     let name = host.to_ascii_lowercase();
     let is_broker = name == "localhost"
-        || (1..=plan.cluster.brokers as i32).any(|id| trace::broker_name(id).as_str() == name)
-        || plan.cluster.aliases.iter().any(|alias| alias.host == name);
+        || (1..=plan.machines().brokers as i32).any(|id| trace::broker_name(id).as_str() == name)
+        || plan.machines().aliases.iter().any(|alias| alias.host == name);
     let has_name = |stub: &Stub| stub.name == name || stub.aliases.iter().any(|alias| alias.host == name);
     let is_plain_stub = plan.stubs.iter().any(|stub| !stub.tls && has_name(stub));
-    let is_built_in = plan.cluster.brokers > 0 && !plan.original.is_selected();
+    let is_built_in = plan.machines().brokers > 0 && !plan.original.is_selected();
     match PORTS.iter().find(|(usual, _)| *usual == port) {
         Some((_, protocol)) if is_broker && is_built_in => {
             ("unserved-protocol", format!("{host}:{port}, the port of {protocol}"))

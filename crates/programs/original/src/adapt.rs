@@ -22,8 +22,8 @@ pub struct Adapted {
 /// # Errors
 /// The first such part, and a line with `help:`.
 pub fn refuse_unsupported(plan: &Plan) -> Result<(), String> {
-    let original = format!("the original {}", plan.system.title());
-    if let Some(flaw) = plan.cluster.flaws.first() {
+    let original = format!("the original {}", plan.system().title());
+    if let Some(flaw) = plan.machines().flaws.first() {
         let help = "add --without-flaws; a release that has the bug shows it by itself";
         return Err(format!("the flaw `{flaw}` cannot be switched on in {original}\nhelp: {help}"));
     }
@@ -130,7 +130,7 @@ mod tests {
     fn preconditions_is_listed_as_unchecked_only_if_it_is_named() {
         let is_listed = |always| {
             let plan = plan("controllers = 3", &format!("[expect]\nalways = {always}"));
-            remove_unobservable_checks(&plan, product::of(plan.system)).oracles.contains(&PRECONDITIONS.to_owned())
+            remove_unobservable_checks(&plan, product::of(plan.system())).oracles.contains(&PRECONDITIONS.to_owned())
         };
         assert_eq!([is_listed("['default']"), is_listed("['default', 'preconditions']")], [false, true]);
     }
@@ -146,7 +146,7 @@ mod tests {
         assert_eq!(error(&with_flaw), "");
         with_flaw.buggify.push("a-mark".into());
         assert!(error(&with_flaw).starts_with("the buggify mark `a-mark`"));
-        with_flaw.cluster.flaws.push("a-flaw".into());
+        with_flaw.machines_mut().unwrap().flaws.push("a-flaw".into());
         assert!(error(&with_flaw).starts_with("the flaw `a-flaw`"));
         let written = plan("zookeepers = 1", &crash(&format!("id = \"mine\"\noptional = true\nwhen = \"{HIDDEN}\"")));
         assert!(error(&written).starts_with("the fault `mine` cannot be injected"), "{}", error(&written));
@@ -158,7 +158,7 @@ mod tests {
         let expect = format!("never = [\"{HIDDEN}\"]\nsometimes = [\"leader-changed\", \"lock-expired\"]");
         let full = plan("zookeepers = 1", &format!("{drawn}[expect]\n{expect}"));
         assert_eq!(refuse_unsupported(&full), Ok(()));
-        let Adapted { plan, unchecked, marks, .. } = remove_unobservable_checks(&full, product::of(full.system));
+        let Adapted { plan, unchecked, marks, .. } = remove_unobservable_checks(&full, product::of(full.system()));
         assert!(plan.faults.is_empty() && plan.expect.never.is_empty());
         assert!(unchecked[0].0.starts_with("never ") && unchecked[1].0 == "the drawn fault chaos-1", "{unchecked:?}");
         assert_eq!(marks, ["sometimes lock-expired"]);

@@ -8,7 +8,7 @@ use outcome::Warning;
 /// A warning for each narrow entry of `expect.allow` that has a failing violation among its possible effects.
 pub fn of_unknown_causes(plan: &Plan, violations: &[ViolationRecord]) -> Vec<Warning> {
     let may_cover = |entry: &str, violation: &ViolationRecord| {
-        let mut causes = plan.system.allowance_rules().iter().filter(|rule| rule.slug == entry);
+        let mut causes = plan.system().allowance_rules().iter().filter(|rule| rule.slug == entry);
         entry.split_once('/').is_some_and(|(oracle, _)| oracle == violation.oracle)
             || causes.any(|cause| cause.effects_with(&violation.signature).next().is_some())
     };

@@ -58,7 +58,7 @@ impl Prepared {
         let warning = |(check, reason): &(String, String)| {
             Warning::new("unchecked", check, format!("{check} was not checked: {reason}"))
         };
-        self.unchecked.iter().map(warning).chain(product::of(self.plan.system).warnings(&self.plan))
+        self.unchecked.iter().map(warning).chain(product::of(self.plan.system()).warnings(&self.plan))
     }
 }
 
@@ -76,12 +76,12 @@ pub fn prepare(plan: &Plan, train: Train<'_>) -> Result<Option<Prepared>, String
                     help: leave out --original, or use a Linux container"
             .into());
     }
-    let product = product::of(plan.system);
+    let product = product::of(plan.system());
     adapt::refuse_unsupported(plan)?;
     let mut folders = product::Folders::new();
     for release in plan.original.releases() {
         if folders.iter().all(|(known, _)| known != release) {
-            folders.push((release.clone(), location::find(plan.system, release)?));
+            folders.push((release.clone(), location::find(plan.system(), release)?));
         }
     }
     let (new, releases) = product.prepare(plan, &folders, train)?;

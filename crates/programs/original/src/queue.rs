@@ -18,7 +18,7 @@ pub fn unsupported_reason(plan: &Plan, condition: &Condition, marks: &[&str]) ->
         (name, _) => FUNCTIONS.contains(&name),
     };
     let unknown = condition.comparisons().into_iter().find(|comparison| !is_known(comparison))?;
-    Some(format!("`{unknown}` cannot be observed on real {}", plan.system.title()))
+    Some(format!("`{unknown}` cannot be observed on real {}", plan.system().title()))
 }
 
 /// Whether the events of clients are enough for an oracle.

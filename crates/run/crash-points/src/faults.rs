@@ -107,7 +107,7 @@ impl<'a> Point<'a> {
                 stalls.iter().map(trial).collect()
             }
             Failure::Pause => {
-                let session = plan.has_cluster().then(|| plan.system.catalogue().long_outages.session);
+                let session = plan.has_cluster().then(|| plan.system().catalogue().long_outages.session);
                 let is_open_transaction = is_single && self.kind.role == StepRole::Commit && self.group == BROKERS;
                 let times = is_open_transaction.then_some(SHORT_PAUSE).into_iter().chain(session.max(Some(OUTAGE)));
                 let pause = |time| self.with(FaultKind::Pause { node: node.clone(), lasts: Some(time) });
@@ -126,7 +126,7 @@ impl<'a> Point<'a> {
             }
             Failure::PeerDown => vec![self.with(self.outage()).with_pause_of_inputs()],
             Failure::Silence => self.silence().into_iter().map(Trial::with_pause_of_inputs).collect(),
-            Failure::LeaderMoves if self.group == BROKERS && plan.cluster.brokers > 1 => self.leader_moves(),
+            Failure::LeaderMoves if self.group == BROKERS && plan.machines().brokers > 1 => self.leader_moves(),
             Failure::Restart if self.base.load != Load::LastBacklog => self.restart(),
             Failure::Handover if self.group == BROKERS && self.base.load != Load::LastBacklog => self.handover(),
             Failure::Alarm if self.group == BROKERS && self.base.load != Load::LastBacklog => self.alarm(),
@@ -136,7 +136,7 @@ impl<'a> Point<'a> {
             Failure::FailsAgain => self.fails_again(),
             Failure::Rebalance if self.base.load == Load::Backlog => self.rebalance(),
             // The instance stays, since another rebalance could repair the effect of this one.
-            Failure::Rebalance if is_single && !plan.topics.is_empty() && self.is_likeliest(failure, |_| true) => {
+            Failure::Rebalance if is_single && !plan.topics().is_empty() && self.is_likeliest(failure, |_| true) => {
                 Vec::from_iter(self.join().map(|(join, _)| join))
             }
             _ => Vec::new(),
@@ -177,7 +177,7 @@ impl<'a> Point<'a> {
     }
 
     fn outage(&self) -> FaultKind {
-        let outages = self.base.plan.system.catalogue().long_outages;
+        let outages = self.base.plan.system().catalogue().long_outages;
         match outages.fault {
             _ if self.group != BROKERS => FaultKind::Crash { node: self.peers(), down: Some(OUTAGE) },
             FaultType::Partition => cut(Selector::emitter(), self.peer(), outages.request),
@@ -218,14 +218,15 @@ impl<'a> Point<'a> {
         let plan = &self.base.plan;
         let is_retried = self.group == BROKERS
             && self.kind.role == StepRole::Write
-            && plan.system.catalogue().retries_refused_writes;
+            && plan.system().catalogue().retries_refused_writes;
         // A backlog has several inputs with one key, which can overtake the one that failed.
         let load = if plan.input_sources().next().is_some() { Load::Backlog } else { Load::Single };
         let is_chosen = self.occurrence == self.base.chosen(self.kind, self.position);
         if !is_retried || self.base.load != load || self.position.index > 0 || !is_chosen {
             return None;
         }
-        let (from, to, lasts) = (Selector::emitter(), self.peers(), Some(plan.system.catalogue().long_outages.request));
+        let (from, to, lasts) =
+            (Selector::emitter(), self.peers(), Some(plan.system().catalogue().long_outages.request));
         let mut trial = self
             .with(FaultKind::ErrorResponse { from, to, api: None, code: None, times: None, lasts })
             .with_pause_of_inputs();
@@ -265,7 +266,7 @@ impl<'a> Point<'a> {
     fn leader_moves(&self) -> Vec<Trial<'a>> {
         let plan = &self.base.plan;
         let crash = |node| self.with(FaultKind::Crash { node, down: Some(LEADER_OUTAGE) });
-        let is_peer_leader = plan.system.catalogue().faults().any(|it| it == FaultType::ElectPreferred);
+        let is_peer_leader = plan.system().catalogue().faults().any(|it| it == FaultType::ElectPreferred);
         match self.base.load {
             Load::Single => {
                 let of_queues = self.destinations().map(|queue| Selector::QueueLeader(queue.clone()));
@@ -284,7 +285,7 @@ impl<'a> Point<'a> {
             Load::Backlog => {
                 let restart =
                     FaultKind::RollingRestart { nodes: self.peers(), down: LATENESS, gap: RECONNECT, wait_for: None };
-                vec![self.with(restart).lasting(seconds(u64::from(plan.cluster.brokers) * 15))]
+                vec![self.with(restart).lasting(seconds(u64::from(plan.machines().brokers) * 15))]
             }
             Load::LastBacklog => Vec::new(),
         }
@@ -303,7 +304,7 @@ impl<'a> Point<'a> {
     /// Shuts a broker or a server down in order, as for an upgrade. `leader-moves` does so in a cluster that has a backlog.
     fn restart(&self) -> Vec<Trial<'a>> {
         let plan = &self.base.plan;
-        let is_new = self.base.load == Load::Single || plan.cluster.brokers == 1;
+        let is_new = self.base.load == Load::Single || plan.machines().brokers == 1;
         let applies = plan.server(&self.group).is_some() || self.group == BROKERS && is_new;
         Vec::from_iter(applies.then(|| self.with(FaultKind::Shutdown { node: self.peer(), down: Some(LATENESS) })))
     }
@@ -311,9 +312,9 @@ impl<'a> Point<'a> {
     /// Moves all leaderships off a broker that stays up, while the step is on its way.
     fn handover(&self) -> Vec<Trial<'a>> {
         let plan = &self.base.plan;
-        let applies = plan.system.catalogue().faults().any(|it| it == FaultType::Demote)
-            && plan.topics.iter().all(|topic| topic.replication > 1)
-            && plan.cluster.brokers > 1;
+        let applies = plan.system().catalogue().faults().any(|it| it == FaultType::Demote)
+            && plan.topics().iter().all(|topic| topic.replication > 1)
+            && plan.machines().brokers > 1;
         let trial =
             || self.with(self.stall(SHORT_STALL)).with(FaultKind::Demote { node: self.peer() }).lasting(LATENESS);
         Vec::from_iter(applies.then(trial))
@@ -321,7 +322,7 @@ impl<'a> Point<'a> {
 
     /// Fills a broker's disk, so that its alarm blocks all publishers.
     fn alarm(&self) -> Vec<Trial<'a>> {
-        let has_alarms = self.base.plan.system.catalogue().marks.iter().any(|mark| mark.slug == "alarm");
+        let has_alarms = self.base.plan.system().catalogue().marks.iter().any(|mark| mark.slug == "alarm");
         let trial = || self.with(FaultKind::FullDisk { node: self.peer(), lasts: Some(OUTAGE) }).with_pause_of_inputs();
         Vec::from_iter((has_alarms && self.kind.role == StepRole::Write).then(trial))
     }
@@ -403,7 +404,7 @@ impl<'a> Point<'a> {
     /// A machine that loses power closes no connection, so the client needs the time of its own timeouts. The machine keeps its
     /// pages, so that no message is at stake.
     fn then_power_loss(&self, trial: Trial<'a>, delay: Duration) -> Trial<'a> {
-        let timeout = self.silence_time().max(self.base.plan.system.catalogue().long_outages.request);
+        let timeout = self.silence_time().max(self.base.plan.system().catalogue().long_outages.request);
         let power_loss = FaultKind::PowerLoss { node: self.peer(), keep: Keep::All, down: Some(LONG_STALL) };
         trial.then(delay, power_loss).with_longer_settle(timeout)
     }

@@ -16,7 +16,7 @@ fn for_violation(plan: &Plan, violation: &ViolationRecord) -> Vec<Candidate> {
     let is_affected = |topic: &str| place_of(violation).is_none_or(|place| place == topic);
     let producers = plan.producers.iter().filter(|producer| is_affected(&producer.topic));
     let consumers = plan.consumers.iter().filter(|consumer| consumer.topics.iter().any(|topic| is_affected(topic)));
-    let topics = plan.topics.iter().filter(|topic| is_affected(&topic.name));
+    let topics = plan.topics().iter().filter(|topic| is_affected(&topic.name));
     if is(&["lost-write"]) {
         let of_topics = topics.flat_map(|topic| with_safe_replicas(plan, topic, violation));
         producers.filter_map(with_all_acks).chain(of_topics).collect()
@@ -48,7 +48,7 @@ fn with_all_acks(producer: &Producer) -> Option<Candidate> {
 
 fn with_safe_replicas(plan: &Plan, topic: &Topic, violation: &ViolationRecord) -> Vec<Candidate> {
     let name = &topic.name;
-    let config = topic.effective_config(&plan.cluster);
+    let config = topic.effective_config(plan.machines());
     let has_part = |part: &str| violation.signature.split('/').any(|own| own == part);
     let change = || Candidate::of("topic", name);
     let min_isr = ("min.insync.replicas", "2");
@@ -58,7 +58,7 @@ fn with_safe_replicas(plan: &Plan, topic: &Topic, violation: &ViolationRecord) -
             format!("{name} permits unclean elections, so a replica that lacked the records became its leader.");
         candidates.push(change().config(CLEAN_ELECTIONS).because(cause));
     }
-    if topic.replication == 1 && plan.cluster.brokers >= 3 {
+    if topic.replication == 1 && plan.machines().brokers >= 3 {
         let cause = format!("{name} has one replica, so only one broker had the records.");
         candidates.push(change().key("replication", "3").config(min_isr).because(cause));
     } else if topic.replication >= 3 && config.integer(min_isr.0) == 1 {

@@ -48,7 +48,7 @@ fn of_publishers(plan: &Plan, violation: &ViolationRecord) -> Vec<Candidate> {
 
 fn of_queues(plan: &Plan, violation: &ViolationRecord) -> Vec<Candidate> {
     let mut candidates = Vec::new();
-    for queue in plan.queueing.queues.iter().filter(|it| place_of(violation).is_none_or(|place| place == it.name)) {
+    for queue in plan.queueing().queues.iter().filter(|it| place_of(violation).is_none_or(|place| place == it.name)) {
         let name = &queue.name;
         if !queue.durable && is_one_of(violation, &["lost-write/transient"]) {
             let cause = format!("{name} is not durable, so the restart of its broker deleted it with its messages.");

@@ -37,7 +37,7 @@ pub fn try_settings(
     timeout: Duration,
 ) -> Option<(Option<String>, Fix)> {
     // A historical bug is its own cause, and a run on an original takes minutes.
-    if !plan.has_cluster() || !plan.cluster.flaws.is_empty() || plan.original.is_selected() {
+    if !plan.has_cluster() || !plan.machines().flaws.is_empty() || plan.original.is_selected() {
         return None;
     }
     let violation = worst_violation(record)?;
@@ -83,7 +83,7 @@ fn remaining_failure<'a>(
 }
 
 fn propose(plan: &Plan, record: &RunRecord, wait: Option<&Wait>) -> Vec<Candidate> {
-    let proposer = if plan.queueing.queues.is_empty() { kafka::PROPOSER } else { queue::PROPOSER };
+    let proposer = if plan.queueing().queues.is_empty() { kafka::PROPOSER } else { queue::PROPOSER };
     let unexpected = record.violations.iter().filter(|violation| !violation.expected);
     let mut violations: Vec<&ViolationRecord> = unexpected.collect();
     let worst = worst_violation(record).map(|violation| &violation.oracle);

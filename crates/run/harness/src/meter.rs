@@ -207,5 +207,5 @@ impl Subscription {
 
 /// False for a queue without consumers, such as one for dead letters. Its messages count in the queue that they left.
 fn is_subscription(plan: &Plan, cluster: &dyn Topology, row: &FateRow) -> bool {
-    plan.queueing.queue(row.topic.as_str()).is_none() || cluster.is_consumed(plan, row)
+    plan.queueing().queue(row.topic.as_str()).is_none() || cluster.is_consumed(plan, row)
 }

@@ -34,7 +34,7 @@ pub fn originals_that_fit(plan: &Plan) -> Option<usize> {
 }
 
 fn original_nodes(plan: &Plan) -> u64 {
-    let cluster = &plan.cluster;
+    let cluster = plan.machines();
     let nodes = cluster.brokers + cluster.zookeepers + if cluster.combined { 0 } else { cluster.controllers };
     if plan.original.is_selected() { nodes.into() } else { 0 }
 }

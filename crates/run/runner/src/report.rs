@@ -145,5 +145,5 @@ pub fn main_violation(record: &RunRecord) -> Option<(usize, &ViolationRecord)> {
 
 /// The kind of the plan's cluster, if it has one.
 pub fn cluster_system(plan: &Plan) -> Option<System> {
-    plan.has_cluster().then_some(plan.system)
+    plan.has_cluster().then_some(plan.system())
 }

@@ -61,17 +61,17 @@ pub struct Size {
 impl Size {
     /// Counts a plan's faults, seconds, clients, partitions or queues, and nodes.
     pub fn of(plan: &Plan) -> Size {
-        let partitions: u32 = plan.topics.iter().map(|topic| topic.partitions).sum();
-        let queues = plan.queueing.declared_queues().count() + plan.queueing.subscriptions.len();
+        let partitions: u32 = plan.topics().iter().map(|topic| topic.partitions).sum();
+        let queues = plan.queueing().declared_queues().count() + plan.queueing().subscriptions.len();
         Size {
             faults: plan.faults.len(),
             seconds: plan.phases.end().millis() / 1000,
             clients: plan.clients().map(|(_, count)| count).sum(),
             partitions: u64::from(partitions) + queues as u64,
-            partition_term: Terms::of(plan.system).partition,
-            brokers: plan.cluster.brokers,
-            zookeepers: plan.cluster.zookeepers,
-            controllers: plan.cluster.controllers,
+            partition_term: Terms::of(plan.system()).partition,
+            brokers: plan.machines().brokers,
+            zookeepers: plan.machines().zookeepers,
+            controllers: plan.machines().controllers,
         }
     }
 }
@@ -289,11 +289,11 @@ mod tests {
         let plan = scenario::parse_plan("plan.toml", text).expect("a plan");
         let search = search("lost-write").expect("the signature can be shrunk");
         let small = search.with_user_services(vec!["mine".into()]).shrink(plan.clone());
-        let topics: Vec<_> = small.topics.iter().map(|topic| (topic.name.as_str(), topic.partitions)).collect();
+        let topics: Vec<_> = small.topics().iter().map(|topic| (topic.name.as_str(), topic.partitions)).collect();
         assert_eq!(small.clients().collect::<Vec<_>>(), [("mine", 1)]);
         assert_eq!(topics, [("in", 1), ("out", 1)]);
         assert!(small.phases.chaos.millis() > 1_000, "the fault begins during chaos");
-        assert_eq!((small.cluster, small.phases.settle), (plan.cluster, plan.phases.settle));
+        assert_eq!((small.machines(), small.phases.settle), (plan.machines(), plan.phases.settle));
     }
 
     #[test]

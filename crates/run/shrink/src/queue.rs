@@ -1,30 +1,34 @@
 //! Generates smaller candidates from a plan for a queue broker. A plan for Kafka has none of them.
 
-use plan::{FailurePolicy, Plan, RedeliveryPolicy};
+use plan::{FailurePolicy, Plan, Queueing, RedeliveryPolicy};
 
 use crate::reductions::candidate_with;
 
 /// Removes a queue, an exchange or a topic of ActiveMQ with its bindings, or one binding.
 pub fn smaller_topology(plan: &Plan) -> Vec<Plan> {
-    let queueing = &plan.queueing;
+    let queueing = plan.queueing();
     let queues = queueing.declared_queues().map(|queue| candidate_with(plan, |plan| remove_queue(plan, &queue.name)));
     let exchanges = queueing.exchanges.iter().map(|it| candidate_with(plan, |plan| remove_exchange(plan, &it.name)));
     let bindings = (0..queueing.bindings.len())
-        .map(|index| candidate_with(plan, |plan| drop(plan.queueing.bindings.remove(index))));
+        .map(|index| candidate_with(plan, |plan| drop(queueing_of(plan).bindings.remove(index))));
     queues.chain(exchanges).chain(bindings).flatten().collect()
 }
 
+fn queueing_of(plan: &mut Plan) -> &mut Queueing {
+    plan.queueing_mut().expect("only a plan with queues has these reductions")
+}
+
 fn remove_queue(plan: &mut Plan, name: &str) {
-    plan.queueing.queues.retain(|queue| queue.name != name);
-    plan.queueing.bindings.retain(|binding| binding.to_exchange || binding.destination != name);
+    queueing_of(plan).queues.retain(|queue| queue.name != name);
+    queueing_of(plan).bindings.retain(|binding| binding.to_exchange || binding.destination != name);
     plan.consumers.iter_mut().for_each(|consumer| consumer.topics.retain(|queue| queue != name));
     plan.consumers.retain(|consumer| !consumer.topics.is_empty());
 }
 
 fn remove_exchange(plan: &mut Plan, name: &str) {
-    plan.queueing.exchanges.retain(|exchange| exchange.name != name);
-    plan.queueing.bindings.retain(|it| it.exchange != name && !(it.to_exchange && it.destination == name));
-    let subscriptions = plan.queueing.subscriptions.iter().filter(|(_, it)| it.topic == name);
+    queueing_of(plan).exchanges.retain(|exchange| exchange.name != name);
+    queueing_of(plan).bindings.retain(|it| it.exchange != name && !(it.to_exchange && it.destination == name));
+    let subscriptions = plan.queueing().subscriptions.iter().filter(|(_, it)| it.topic == name);
     for queue in subscriptions.map(|(queue, _)| queue.clone()).collect::<Vec<_>>() {
         remove_queue(plan, &queue);
     }
@@ -51,21 +55,25 @@ pub fn fewer_options(plan: &Plan) -> Vec<Plan> {
             plan.consumers[index].receiver.iter_mut().for_each(|it| it.selector = None)
         }));
     }
-    for (index, queue) in plan.queueing.queues.iter().enumerate() {
+    for (index, queue) in plan.queueing().queues.iter().enumerate() {
         for name in queue.arguments.keys() {
-            smaller.extend(candidate_with(plan, |plan| drop(plan.queueing.queues[index].arguments.remove(name))));
+            smaller.extend(candidate_with(plan, |plan| drop(queueing_of(plan).queues[index].arguments.remove(name))));
         }
     }
     smaller
 }
 
 /// Moves the queues and clients of a removed broker to the remaining ones.
-pub fn fit_to_brokers(Plan { queueing, cluster, producers, consumers, .. }: &mut Plan) {
-    queueing.queues.iter_mut().for_each(|queue| queue.leader = queue.leader.min(cluster.brokers));
-    let of_publishers = producers.iter_mut().flat_map(|it| &mut it.publisher).map(|it| &mut it.brokers);
-    for brokers in of_publishers.chain(consumers.iter_mut().flat_map(|it| &mut it.subscriber).map(|it| &mut it.brokers))
+pub fn fit_to_brokers(plan: &mut Plan) {
+    let count = plan.machines().brokers;
+    for queue in plan.queueing_mut().into_iter().flat_map(|queueing| &mut queueing.queues) {
+        queue.leader = queue.leader.min(count);
+    }
+    let of_publishers = plan.producers.iter_mut().flat_map(|it| &mut it.publisher).map(|it| &mut it.brokers);
+    for brokers in
+        of_publishers.chain(plan.consumers.iter_mut().flat_map(|it| &mut it.subscriber).map(|it| &mut it.brokers))
     {
-        brokers.retain(|id| *id <= cluster.brokers);
+        brokers.retain(|id| *id <= count);
     }
 }
 
@@ -106,7 +114,7 @@ mod tests {
     fn shrinking_removes_the_queues_brokers_and_options_that_the_failure_does_not_need() {
         let small = shrink("lost-write/confirmed");
         assert!(Size::of(&small).to_string().ends_with("1 client, 1 queue, 1 broker"), "{}", Size::of(&small));
-        assert!(small.queueing.queues[0].arguments.is_empty());
+        assert!(small.queueing().queues[0].arguments.is_empty());
         assert_eq!(scenario::parse_plan("plan.toml", &small.to_toml()).ok(), Some(small));
     }
 
@@ -143,13 +151,13 @@ mod tests {
         let small = Search::new(target, vec![NeedsSubscription], 1_000).expect("a loss can be shrunk").shrink(plan);
         assert!(Size::of(&small).to_string().ends_with("2 clients, 1 queue, 1 broker"), "{}", Size::of(&small));
         assert_eq!(
-            (small.queueing.exchanges.len(), &small.consumers[0].receiver.as_ref().unwrap().selector),
+            (small.queueing().exchanges.len(), &small.consumers[0].receiver.as_ref().unwrap().selector),
             (1, &None)
         );
     }
 
     #[test]
     fn a_loss_for_lack_of_a_route_keeps_its_topology() {
-        assert_eq!(shrink("lost-write/unroutable").queueing.bindings.len(), 2);
+        assert_eq!(shrink("lost-write/unroutable").queueing().bindings.len(), 2);
     }
 }

@@ -61,11 +61,23 @@ pub fn candidate_with(plan: &Plan, change: impl FnOnce(&mut Plan)) -> Option<Pla
 /// Removes the entries of groups, topics and faults that the plan no longer has.
 fn remove_unused_entries(plan: &mut Plan) {
     plan.original.upgrades.retain(|id, _| plan.faults.iter().any(|fault| fault.id == *id));
-    plan.original.topic_configs.retain(|name, _| plan.topics.iter().any(|topic| topic.name == *name));
-    // A program may be in a group that the plan does not name.
     let has_programs = plan.has_programs();
-    let has_member = |name: &String| plan.consumers.iter().any(|it| it.group.as_ref() == Some(name));
-    plan.groups.retain(|group| has_member(&group.name) || has_programs);
+    let Some(cluster) = &mut plan.cluster else { return };
+    plan.original.topic_configs.retain(|name, _| cluster.topics().iter().any(|topic| topic.name == *name));
+    // A program may be in a group that the plan does not name.
+    if let Some(groups) = cluster.groups_mut()
+        && !has_programs
+    {
+        groups.retain(|group| plan.consumers.iter().any(|it| it.group.as_ref() == Some(&group.name)));
+    }
+}
+
+fn machines_of(plan: &mut Plan) -> &mut plan::Machines {
+    plan.machines_mut().expect("only a plan with a cluster has these reductions")
+}
+
+fn topics_of(plan: &mut Plan) -> &mut Vec<plan::Topic> {
+    plan.topics_mut().expect("only a plan with topics has these reductions")
 }
 
 fn half(duration: Duration, min_ms: u64) -> Duration {
@@ -112,12 +124,12 @@ fn fewer_clients(plan: &Plan) -> Vec<Plan> {
 
 fn fewer_partitions(plan: &Plan) -> Vec<Plan> {
     let mut smaller = Vec::new();
-    for index in 0..plan.topics.len() {
-        smaller.extend(candidate_with(plan, |plan| drop(plan.topics.remove(index))));
-        for partitions in [1, plan.topics[index].partitions / 2, plan.topics[index].partitions - 1] {
-            if (1..plan.topics[index].partitions).contains(&partitions) {
+    for index in 0..plan.topics().len() {
+        smaller.extend(candidate_with(plan, |plan| drop(topics_of(plan).remove(index))));
+        for partitions in [1, plan.topics()[index].partitions / 2, plan.topics()[index].partitions - 1] {
+            if (1..plan.topics()[index].partitions).contains(&partitions) {
                 smaller.extend(candidate_with(plan, |plan| {
-                    let topic = &mut plan.topics[index];
+                    let topic = &mut topics_of(plan)[index];
                     topic.partitions = partitions;
                     if let Some(assignment) = &mut topic.assignment {
                         assignment.truncate(partitions as usize);
@@ -131,18 +143,19 @@ fn fewer_partitions(plan: &Plan) -> Vec<Plan> {
 
 fn fewer_nodes(plan: &Plan) -> Vec<Plan> {
     let mut smaller = Vec::new();
-    if plan.cluster.zookeepers > 1 {
-        smaller.extend(candidate_with(plan, |plan| plan.cluster.zookeepers = 1));
+    if plan.machines().zookeepers > 1 {
+        smaller.extend(candidate_with(plan, |plan| machines_of(plan).zookeepers = 1));
     }
-    if plan.cluster.controllers > 1 && !plan.cluster.combined {
-        smaller.extend(candidate_with(plan, |plan| plan.cluster.controllers = 1));
+    if plan.machines().controllers > 1 && !plan.machines().combined {
+        smaller.extend(candidate_with(plan, |plan| machines_of(plan).controllers = 1));
     }
-    if plan.cluster.brokers > 1 {
+    if plan.machines().brokers > 1 {
         smaller.extend(candidate_with(plan, remove_broker));
         smaller.extend(candidate_with(plan, |plan| {
             remove_broker(plan);
-            for topic in &mut plan.topics {
-                topic.replication = topic.replication.min(plan.cluster.brokers);
+            let brokers = plan.machines().brokers;
+            for topic in plan.topics_mut().into_iter().flatten() {
+                topic.replication = topic.replication.min(brokers);
             }
         }));
     }
@@ -152,16 +165,16 @@ fn fewer_nodes(plan: &Plan) -> Vec<Plan> {
 /// Removes a broker, and lowers the replication of the groups' internal topics to fit. Otherwise no group would get a
 /// coordinator, which is a different failure.
 fn remove_broker(plan: &mut Plan) {
-    plan.cluster.brokers -= 1;
+    machines_of(plan).brokers -= 1;
     queue::fit_to_brokers(plan);
-    let max_factor = i64::from(plan.cluster.brokers);
+    let max_factor = i64::from(plan.machines().brokers);
     for (setting, is_used) in [
         ("offsets.topic.replication.factor", plan.consumers.iter().any(|consumer| consumer.group.is_some())),
         ("share.coordinator.state.topic.replication.factor", plan.has_share_groups()),
         ("share.coordinator.state.topic.min.isr", plan.has_share_groups()),
     ] {
-        if is_used && plan.cluster.config.integer(setting) > max_factor {
-            plan.cluster.config.set(setting, Value::Integer(max_factor));
+        if is_used && plan.machines().config.integer(setting) > max_factor {
+            machines_of(plan).config.set(setting, Value::Integer(max_factor));
         }
     }
 }
@@ -214,7 +227,7 @@ fn earlier_events(plan: &Plan) -> Vec<Plan> {
         let mut variants = vec![(1, *after), (nth / 2, *after), (nth - 1, *after), (nth, Duration::ZERO)];
         variants.dedup();
         for (nth, after) in variants.into_iter().filter(|(nth, _)| *nth >= 1) {
-            let condition = Condition::events_at_least(plan.system, kind, since, nth);
+            let condition = Condition::events_at_least(plan.system(), kind, since, nth);
             smaller
                 .extend(candidate_with(plan, |plan| plan.faults[index].trigger = Trigger::When { condition, after }));
         }
@@ -280,7 +293,7 @@ mod tests {
     #[test]
     fn condition_and_vacuity_failures_keep_their_consumers_and_cluster() {
         let plan = plan_with_group();
-        let keeps = |smaller: &Plan| (&smaller.consumers, &smaller.cluster) == (&plan.consumers, &plan.cluster);
+        let keeps = |smaller: &Plan| (&smaller.consumers, smaller.machines()) == (&plan.consumers, plan.machines());
         let all_keep = |signature| {
             for_signature(signature).1.iter().flat_map(|reduction| reduction(&plan)).all(|smaller| keeps(&smaller))
         };
@@ -292,7 +305,10 @@ mod tests {
     fn removing_a_broker_lowers_the_offsets_replication_factor() {
         let mut plan = plan_with_group();
         remove_broker(&mut plan);
-        assert_eq!((plan.cluster.brokers, plan.cluster.config.integer("offsets.topic.replication.factor")), (2, 2));
+        assert_eq!(
+            (plan.machines().brokers, plan.machines().config.integer("offsets.topic.replication.factor")),
+            (2, 2)
+        );
     }
 
     #[test]

@@ -8,11 +8,11 @@ use plan::{Plan, Trigger};
 /// them the service would fail its checks for a reason that the original run does not have.
 pub fn is_preserved(services: &[String], plan: &Plan, candidate: &Plan) -> bool {
     let has_service = |service: &String| candidate.clients().any(|(name, _)| name == service);
-    let topics = |plan: &Plan| plan.topics.iter().map(|it| (it.name.clone(), it.replication)).collect::<Vec<_>>();
+    let topics = |plan: &Plan| plan.topics().iter().map(|it| (it.name.clone(), it.replication)).collect::<Vec<_>>();
     services.is_empty()
         || (services.iter().all(has_service)
             && topics(candidate) == topics(plan)
-            && candidate.cluster == plan.cluster
+            && candidate.machines() == plan.machines()
             && candidate.phases.settle == plan.phases.settle
             && count_late_faults(candidate) <= count_late_faults(plan))
 }

@@ -30,7 +30,7 @@ fn harness_of(system: System) -> BrokerHarness {
 
 /// Returns the components for one run of `plan`.
 pub(crate) fn components(plan: &Plan) -> Components {
-    let of_cluster = if plan.has_cluster() { (harness_of(plan.system).components)(plan) } else { Vec::new() };
+    let of_cluster = if plan.has_cluster() { (harness_of(plan.system()).components)(plan) } else { Vec::new() };
     of_cluster.into_iter().chain(program_harness::components(plan)).collect()
 }
 

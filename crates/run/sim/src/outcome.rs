@@ -68,7 +68,7 @@ impl Outcome {
         let Concluded { mut record, story, counts, services } =
             harness::conclude::conclude(plan, components(plan).subject(), request.variant.as_deref(), recording);
         record.again.clone_from(&request.again);
-        let system = plan.has_cluster().then_some(plan.system);
+        let system = plan.has_cluster().then_some(plan.system());
         Outcome {
             record,
             system,

@@ -30,7 +30,7 @@ pub fn for_real(plan: &Plan) -> (Plan, Vec<Skipped>) {
 
 /// Returns the plan without the faults that cannot be injected into a real broker's own processes, and those faults.
 pub fn for_external_nodes(plan: &Plan) -> (Plan, Vec<Skipped>) {
-    without_faults(plan, |fault| unsupported_reason_for_external_nodes(&fault.kind, plan.system.title()))
+    without_faults(plan, |fault| unsupported_reason_for_external_nodes(&fault.kind, plan.system().title()))
 }
 
 /// [`for_external_nodes`] for a plan on Apache Kafka.

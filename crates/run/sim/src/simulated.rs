@@ -141,7 +141,7 @@ fn reference(plan: &Plan, request: &RunRequest) -> Result<Option<Reference>, Run
 
 /// Sends the events to the sink, from the time on at which no provisional queue can repeat the run.
 fn stream_events(world: &host::sim::World, plan: &Plan, sink: Option<EventSink>) {
-    if plan.queueing.queues.iter().all(|queue| !queue.is_provisional) {
+    if plan.queueing().queues.iter().all(|queue| !queue.is_provisional) {
         return sink.into_iter().for_each(|sink| world.stream_events(sink));
     }
     // The task exists without a sink too, so that tracing does not change the schedule.
@@ -166,7 +166,7 @@ fn provisional_queue_warning(queue: &str) -> Warning {
 fn may_batch(plan: &Plan, request: &RunRequest) -> bool {
     // A run with coverage is one of a search, in which most runs pass even with a flaw.
     let expects_no_violation =
-        (plan.cluster.flaws.is_empty() || request.extras.coverage) && plan.expect.violation.is_empty();
+        (plan.machines().flaws.is_empty() || request.extras.coverage) && plan.expect.violation.is_empty();
     let is_plain = plan.notes.is_empty() && plan.expect.flows.is_empty() && !plan.has_processes();
     request.trace == Mode::None && expects_no_violation && is_plain
 }

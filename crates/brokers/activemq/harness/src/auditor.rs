@@ -39,7 +39,7 @@ pub async fn audit(host: Host, plan: &Plan) {
     // A subscription can be read only on a connection with its client id, and a broker admits one such connection.
     let mut by_client: BTreeMap<Option<&str>, Vec<&Queue>> = BTreeMap::new();
     for queue @ (name, status) in &audit.queues {
-        match plan.queueing.subscriptions.get(name.as_str()) {
+        match plan.queueing().subscriptions.get(name.as_str()) {
             Some(subscription) if !subscription.durable => status.set(Status::Missing),
             subscription => by_client.entry(subscription.map(|it| it.node.as_str())).or_default().push(queue),
         }
@@ -90,7 +90,7 @@ impl Auditor<'_> {
 
     /// An attach without a source resumes a durable subscription with its selector, and does not create one.
     fn attach<'c>(&self, connection: &'c Connection, queue: &str) -> BoxFuture<'c, Result<Receiver, Error>> {
-        let (name, source) = match self.plan.queueing.subscriptions.get(queue) {
+        let (name, source) = match self.plan.queueing().subscriptions.get(queue) {
             Some(subscription) => (subscription.topic.as_str(), None),
             None => (queue, Some(Source::from(queue_address(queue)))),
         };

@@ -73,7 +73,7 @@ impl Broker for ActiveMq {
     }
 
     fn title(&self, plan: &Plan) -> String {
-        let topics = plan.queueing.exchanges.iter().map(|topic| format!("topic {}", topic.name));
+        let topics = plan.queueing().exchanges.iter().map(|topic| format!("topic {}", topic.name));
         title(plan, "ActiveMQ", topics.collect(), "more")
     }
 

@@ -23,7 +23,7 @@ const BOOT_STEP_NS: u64 = 50_000_000;
 /// Registers the store and the brokers without starting them. A setting that a broker refuses becomes the run's setup error.
 pub fn add_cluster(RunContext { world, plan, state, shutdowns, .. }: &RunContext) {
     world.add_node(STORE_NODE, |host| activemq_store::run_store(host, StoreConfig::default()));
-    for id in 1..=plan.cluster.brokers {
+    for id in 1..=plan.machines().brokers {
         let (name, shutdowns, config) = (broker_name(id as i32), shutdowns.clone(), config(plan, id));
         if let Err(error) = &config {
             state.setup_error.replace(Some(format!("{name}: {error}")));
@@ -39,22 +39,22 @@ const STORE_LIMIT: &str = "storeUsage.limit";
 
 fn config(plan: &Plan, id: u32) -> Result<Config, ConfigError> {
     let mut config =
-        Config::new(BrokerList::new(1..=plan.cluster.brokers as i32), Address::new(STORE_NODE, STORE_PORT));
+        Config::new(BrokerList::new(1..=plan.machines().brokers as i32), Address::new(STORE_NODE, STORE_PORT));
     config.flaws = flaws(plan);
     (config.openwire_port, config.stomp_port) = (Some(OPENWIRE_PORT), Some(STOMP_PORT));
     plan.users.iter().for_each(|user| config.add_user(&user.name, &user.password));
-    plan.cluster.broker_settings(id).iter().try_for_each(|(key, value)| config.set(key, value))?;
+    plan.machines().broker_settings(id).iter().try_for_each(|(key, value)| config.set(key, value))?;
     // ActiveMQ lowers a limit that is above the free space of its disk (`BrokerService.checkUsageLimit`). That space is
     // taken to be 95% of the disk, so that the journal has room for acknowledgements.
     if let Some(size) = plan.disk.size {
-        let limit = plan.cluster.broker_config(id).integer(STORE_LIMIT).unsigned_abs().min(size.0 / 100 * 95);
+        let limit = plan.machines().broker_config(id).integer(STORE_LIMIT).unsigned_abs().min(size.0 / 100 * 95);
         config.set(STORE_LIMIT, &limit.to_string())?;
     }
     Ok(config)
 }
 
 pub fn flaws(plan: &Plan) -> Flaws {
-    Flaws::parse(plan.cluster.flaws.iter().map(String::as_str))
+    Flaws::parse(plan.machines().flaws.iter().map(String::as_str))
         .unwrap_or_else(|error| panic!("unknown flaw in a validated scenario: {error}"))
 }
 
@@ -99,7 +99,7 @@ pub async fn start_primary(run: &RunContext, cause: EventId) {
 /// Starts the other brokers once broker-1 has served the setup node, so that broker-1 is the first primary under every schedule.
 pub async fn start_standbys(run: &RunContext, judge: &Judge, cause: EventId) {
     let RunContext { world, plan, state, .. } = run;
-    let brokers = (1..=plan.cluster.brokers as i32).map(broker_name);
+    let brokers = (1..=plan.machines().brokers as i32).map(broker_name);
     while state.topics_ready.get().is_none() && world.now_ns() < plan.phases.chaos_starts().nanos() {
         pause(run).await;
     }

@@ -18,7 +18,7 @@ const RETRY_BACKOFF: Duration = Duration::from_millis(100);
 /// Creates everything but the subscriptions, which belong to their consumers. Retries until a broker is the primary.
 pub async fn create_destinations(host: Host, plan: &Plan, state: &RunState) {
     state.setup_error.replace(Some("no broker responded".into()));
-    for (attempt, broker) in (1..=plan.cluster.brokers).cycle().enumerate() {
+    for (attempt, broker) in (1..=plan.machines().brokers).cycle().enumerate() {
         if broker == 1 {
             host.sleep(RETRY_BACKOFF).await;
         }
@@ -41,7 +41,8 @@ pub async fn create_destinations(host: Host, plan: &Plan, state: &RunState) {
 }
 
 /// Returns the event of the last response.
-async fn create_on(host: &Host, Plan { queueing, .. }: &Plan, broker: u32, config: Config) -> Result<EventId, Error> {
+async fn create_on(host: &Host, plan: &Plan, broker: u32, config: Config) -> Result<EventId, Error> {
+    let queueing = plan.queueing();
     let connection = Connection::open(host, address(broker), config, CONNECT_TIMEOUT, host.started()).await?;
     let topics = queueing.exchanges.iter().map(|topic| topic_address(&topic.name));
     let queues = queueing.queues.iter().filter(|queue| queue.owner.is_none()).map(|queue| queue_address(&queue.name));

@@ -110,8 +110,8 @@ pub(crate) fn write_error(plan: &Plan, tally: &dyn judge::ClusterTally, row: &ju
     // A setting's value is given only if no other can have applied.
     let producer =
         only(producers.chain(outputs).map(|(name, config)| plan.program(name).is_none().then_some(config))).flatten();
-    let versions = plan.topics.iter().filter(|it| it.name == topic).flat_map(|it| plan.versions(it));
-    let config = only(versions.map(|it| it.effective_config(&plan.cluster)));
+    let versions = plan.topics().iter().filter(|it| it.name == topic).flat_map(|it| plan.versions(it));
+    let config = only(versions.map(|it| it.effective_config(plan.machines())));
     let describe = |error: Name| match error.as_str() {
         "INVALID_RECORD"
             if tally.downcast::<KafkaTally>().is_some_and(|tally| tally.refused_without_key(row.topic) > 0) =>
@@ -134,8 +134,8 @@ fn only<T: PartialEq>(mut items: impl Iterator<Item = T>) -> Option<T> {
 
 /// Adds the responsible setting, if known, to an error of topic creation.
 pub(crate) fn setup_error(plan: &Plan, error: &str) -> String {
-    let brokers = 1..=plan.cluster.brokers;
-    let without_rack = brokers.clone().filter(|id| plan.cluster.rack(*id).is_none()).count();
+    let brokers = 1..=plan.machines().brokers;
+    let without_rack = brokers.clone().filter(|id| plan.machines().rack(*id).is_none()).count();
     // With ZooKeeper, Kafka has no error code for this refusal.
     let is_placement = ["UNKNOWN_SERVER_ERROR", "INVALID_REPLICATION_FACTOR"].iter().any(|name| error.contains(name));
     if (1..brokers.count()).contains(&without_rack) && is_placement {
@@ -156,7 +156,7 @@ mod tests {
             .expect("the scenario parses")
             .resolve(1, None)
             .expect("the scenario resolves");
-        let topic = plan.topics[0].effective_config(&plan.cluster);
+        let topic = plan.topics()[0].effective_config(plan.machines());
         let explain = |error| explain_error(error, &plan, Some(&plan.producers[0].config), Some(&topic));
         // A setting that does not exist panics.
         assert!(scenario::WRITE_ERRORS.iter().all(|error| explain(error.name).starts_with(error.name)));

@@ -85,7 +85,7 @@ impl Cluster for Kafka {
     }
 
     fn node_groups(&self, plan: &Plan) -> Vec<&'static str> {
-        vec![plan.cluster.metadata_nodes().group, "brokers"]
+        vec![plan.machines().metadata_nodes().group, "brokers"]
     }
 
     /// A broker recovers until it is back in every ISR, and a metadata node until it leads or follows.
@@ -103,7 +103,7 @@ impl Cluster for Kafka {
     }
 
     fn survives_disk_failure(&self, plan: &Plan, node: Name) -> bool {
-        plan.cluster.log_dirs() > 1 && broker_id(node).is_some()
+        plan.machines().log_dirs() > 1 && broker_id(node).is_some()
     }
 
     fn log_dir_prefixes(&self, plan: &Plan, log_dir: u32) -> Vec<String> {
@@ -146,7 +146,7 @@ impl Topology for Kafka {
     }
 
     fn hops(&self, plan: &Plan, producer: &Producer) -> u32 {
-        match plan.topics.iter().find(|topic| topic.name == producer.topic) {
+        match plan.topics().iter().find(|topic| topic.name == producer.topic) {
             _ if producer.direct.is_some() => 1,
             Some(topic) if topic.replication > 1 => 3,
             _ => 2,

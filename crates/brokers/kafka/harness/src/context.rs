@@ -12,7 +12,7 @@ pub(super) fn context(plan: &Plan) -> Context {
     let topic_entry = |topic: &Topic| {
         // An operator may change the topic during the run, so the weakest guarantee of any version applies.
         let versions: Vec<Topic> = plan.versions(topic).collect();
-        let configs: Vec<Config> = versions.iter().map(|it| it.effective_config(&plan.cluster)).collect();
+        let configs: Vec<Config> = versions.iter().map(|it| it.effective_config(plan.machines())).collect();
         let is_compacted = |config: &Config| config.text("cleanup.policy").unwrap_or_default().contains("compact");
         let min_insync = configs.iter().map(|config| config.integer("min.insync.replicas")).min();
         let spec = TopicSpec {
@@ -87,19 +87,19 @@ pub(super) fn context(plan: &Plan) -> Context {
     for (_, spec) in clients.iter_mut().filter(|(node, _)| programs.contains(node)) {
         *spec = program_spec(spec);
     }
-    let brokers: Vec<Config> = (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id)).collect();
+    let brokers: Vec<Config> = (1..=plan.machines().brokers).map(|id| plan.machines().broker_config(id)).collect();
     let is_unclean = |config: &Config| config.boolean("unclean.leader.election.enable");
-    let mut versions = plan.topics.iter().flat_map(|topic| plan.versions(topic));
+    let mut versions = plan.topics().iter().flat_map(|topic| plan.versions(topic));
     let expirations = brokers.iter().map(|config| config.duration("producer.id.expiration.ms").nanos());
     let mut context = Context {
-        topics: plan.topics.iter().map(topic_entry).collect(),
+        topics: plan.topics().iter().map(topic_entry).collect(),
         clients,
-        unclean: brokers.iter().any(is_unclean) || versions.any(|it| is_unclean(&it.effective_config(&plan.cluster))),
+        unclean: brokers.iter().any(is_unclean) || versions.any(|it| is_unclean(&it.effective_config(plan.machines()))),
         verifies_transactions: brokers.iter().all(|it| it.boolean("transaction.partition.verification.enable")),
         flush_every_message: brokers.iter().all(|config| config.integer("log.flush.interval.messages") == 1),
-        kraft: plan.cluster.controllers > 0,
-        combined: (1..=plan.cluster.controllers)
-            .filter(|_| plan.cluster.combined)
+        kraft: plan.machines().controllers > 0,
+        combined: (1..=plan.machines().controllers)
+            .filter(|_| plan.machines().combined)
             .map(|id| trace::broker_name(id as i32))
             .collect(),
         lone_commits: brokers.iter().any(|config| config.integer("offsets.commit.required.acks") != -1),
@@ -185,7 +185,7 @@ pub(super) fn reads_committed(consumer: &Consumer) -> bool {
 
 /// An internal topic as brokers create it. Its settings begin with `prefix`, except `min_insync`.
 pub(super) fn internal_topic(plan: &Plan, prefix: &str, min_insync: &str) -> TopicSpec {
-    let config = plan.cluster.broker_config(1);
+    let config = plan.machines().broker_config(1);
     TopicSpec {
         partitions: config.integer(&format!("{prefix}.num.partitions")) as i32,
         replication: config.integer(&format!("{prefix}.replication.factor")) as i32,

@@ -32,7 +32,7 @@ pub(crate) const DIFFERENCES: &[KnownDifference] = &[
     KnownDifference {
         id: "atomic-config-change",
         applies: |run| {
-            run.plan.cluster.zookeepers > 0 && run.has_fault_during(&[Crash, PowerLoss], &[SetConfig], |_, _| true)
+            run.plan.machines().zookeepers > 0 && run.has_fault_during(&[Crash, PowerLoss], &[SetConfig], |_, _| true)
         },
         influence: Influence::Outcome,
         text: "a changed setting and its notification are one write to ZooKeeper, where Kafka can crash between two. Repeat the run with --original",
@@ -89,6 +89,6 @@ fn relies_on_retention(run: &Evidence<'_>) -> bool {
     let plan = run.plan;
     let is_written =
         plan.faults.iter().any(|fault| matches!(fault.kind, FaultKind::FullDisk { .. }) && !fault.optional);
-    let mut versions = plan.topics.iter().flat_map(|topic| plan.versions(topic));
+    let mut versions = plan.topics().iter().flat_map(|topic| plan.versions(topic));
     is_written && versions.any(|topic| topic.config.gives("retention.bytes") || topic.config.gives("retention.ms"))
 }

@@ -8,16 +8,17 @@ use super::nodes::log_dirs;
 
 /// The path prefixes on the disk of the log directory `log_dir`, counted from 1.
 pub(super) fn log_dir_prefixes(plan: &Plan, log_dir: u32) -> Vec<String> {
-    let failing = log_dirs(&plan.cluster).into_iter().nth(log_dir.saturating_sub(1) as usize);
+    let failing = log_dirs(plan.machines()).into_iter().nth(log_dir.saturating_sub(1) as usize);
     // `metadata.log.dir` is the first of `log.dirs`.
-    let metadata = (log_dir == 1 && plan.cluster.controllers > 0).then(|| "metadata".to_owned());
+    let metadata = (log_dir == 1 && plan.machines().controllers > 0).then(|| "metadata".to_owned());
     failing.into_iter().chain(metadata).map(|directory| format!("{directory}/")).collect()
 }
 
 /// The path and length of the longest segment of a replica.
 pub(super) fn longest_segment(run: &RunContext, node: Name, topic: &str, partition: u32) -> Option<(String, u64)> {
     let list = if run.has_external_brokers { real_files } else { simulated_segments };
-    let mut paths = log_dirs(&run.plan.cluster).into_iter().map(|directory| format!("{directory}/{topic}-{partition}"));
+    let mut paths =
+        log_dirs(run.plan.machines()).into_iter().map(|directory| format!("{directory}/{topic}-{partition}"));
     let (files, directory) = paths.find_map(|path| Some((list(run, node, &path)?, path)))?;
     let segments = files.into_iter().filter(|(name, length)| name.ends_with(".log") && *length > 0);
     segments.max_by_key(|(_, length)| *length).map(|(name, length)| (format!("{directory}/{name}"), length))

@@ -61,7 +61,7 @@ impl KafkaView<'_> {
     ) -> Option<i64> {
         match target {
             Target::Partition(topic, index) => Some(self.sum(topic, Some(*index), of_partition)),
-            Target::Name(name) if self.plan.topics.iter().any(|topic| topic.name == *name) => {
+            Target::Name(name) if self.plan.topics().iter().any(|topic| topic.name == *name) => {
                 Some(self.sum(name, None, of_partition))
             }
             Target::Name(name) => Some(self.clients_of(name).map(of_client).sum::<u64>() as i64),
@@ -71,7 +71,7 @@ impl KafkaView<'_> {
 
     /// Counts the records that producers gave up on, for a topic, a partition or a client.
     fn failed(&self, target: &Target, is_counted: impl Fn(&Name) -> bool) -> u64 {
-        let topics = &self.plan.topics;
+        let topics = self.plan.topics();
         let nodes = match target {
             Target::Name(name) if !topics.iter().any(|topic| topic.name == *name) => self.plan.group(name),
             _ => None,
@@ -218,7 +218,7 @@ impl KafkaView<'_> {
 
 /// The topic's partition count, including partitions added during the run.
 pub fn partition_count(plan: &Plan, state: &ClusterState, topic: &str) -> Option<u32> {
-    let initial = plan.topics.iter().find(|known| known.name == topic)?.partitions;
+    let initial = plan.topics().iter().find(|known| known.name == topic)?.partitions;
     let counters = state.partitions.range(Partition::new(topic, 0)..=Partition::new(topic, i32::MAX));
     let last = counters.rev().find(|(_, partition)| !partition.deleted);
     let seen = last.map_or(0, |(last, _)| last.index + 1);

@@ -20,17 +20,17 @@ const REGISTRATION_TIMEOUT_NS: u64 = 5_000_000_000;
 /// Registers the brokers and the metadata nodes without starting them.
 pub fn add_cluster(RunContext { world, plan, state, shutdowns, .. }: &RunContext) {
     let members: BTreeMap<u32, Name> =
-        (1..=plan.cluster.zookeepers).map(|id| (id, Name::new(&format!("zk-{id}")))).collect();
+        (1..=plan.machines().zookeepers).map(|id| (id, Name::new(&format!("zk-{id}")))).collect();
     for id in members.keys().copied() {
         let config = member_config(plan, id, members.clone());
         world.add_node(&format!("zk-{id}"), move |host| Box::pin(zookeeper::run_member(host, config.clone())));
     }
-    for id in (1..=plan.cluster.controllers).filter(|_| !plan.cluster.combined) {
+    for id in (1..=plan.machines().controllers).filter(|_| !plan.machines().combined) {
         let config = controller_config(plan, id);
         world.add_node(&format!("controller-{id}"), move |host| broker::run_controller_node(host, config.clone()));
     }
     let (users, config_watch) = (users(plan), ConfigWatch::deferred());
-    for id in 1..=plan.cluster.brokers {
+    for id in 1..=plan.machines().brokers {
         let (config, users, config_watch) = (broker_config(plan, id), users.clone(), config_watch.clone());
         let (name, shutdowns, state) = (trace::broker_name(id as i32), shutdowns.clone(), state.clone());
         world.add_node(name.as_str(), move |host| {
@@ -54,10 +54,10 @@ fn users(plan: &Plan) -> Users {
 ///
 /// A broker starts when the previous one has registered, so that the first broker is the first controller under every schedule.
 pub async fn boot(RunContext { world, plan, .. }: &RunContext, judge: &Judge, cause: EventId) {
-    for node in plan.group(plan.cluster.metadata_nodes().group).unwrap_or_default() {
+    for node in plan.group(plan.machines().metadata_nodes().group).unwrap_or_default() {
         world.start(&node, cause);
     }
-    for id in 1..=plan.cluster.brokers as i32 {
+    for id in 1..=plan.machines().brokers as i32 {
         if plan.added_brokers().any(|added| added == trace::broker_name(id).as_str()) {
             continue;
         }
@@ -73,7 +73,7 @@ pub async fn boot(RunContext { world, plan, .. }: &RunContext, judge: &Judge, ca
 }
 
 fn member_config(plan: &Plan, id: u32, members: BTreeMap<u32, Name>) -> MemberConfig {
-    let config = &plan.cluster.config;
+    let config = &plan.machines().config;
     let mut member = MemberConfig::new(id, members);
     member.tick_time_ms = config.integer("tickTime") as u32;
     member.init_limit = config.integer("initLimit") as u32;
@@ -90,18 +90,18 @@ const CONTROLLER_PORT: u16 = 9093;
 
 /// The addresses of the KRaft controllers, by node id.
 fn voters(plan: &Plan) -> BTreeMap<i32, Address> {
-    let stem = plan.cluster.metadata_nodes().stem;
+    let stem = plan.machines().metadata_nodes().stem;
     let address = |id: u32| Address::new(format!("{stem}-{id}").as_str(), CONTROLLER_PORT);
     // In combined mode, a controller has its broker's id.
-    let first = if plan.cluster.combined { 0 } else { CONTROLLER_ID_BASE };
-    (1..=plan.cluster.controllers).map(|id| (first + id as i32, address(id))).collect()
+    let first = if plan.machines().combined { 0 } else { CONTROLLER_ID_BASE };
+    (1..=plan.machines().controllers).map(|id| (first + id as i32, address(id))).collect()
 }
 
 fn controller_config(plan: &Plan, id: u32) -> BrokerConfig {
     let advertised = Address::new(format!("controller-{id}").as_str(), CONTROLLER_PORT);
     let id = CONTROLLER_ID_BASE + id as i32;
     // Per-broker overrides do not apply to controllers.
-    let settings = services::settings(&plan.cluster.config.only(Scope::Broker));
+    let settings = services::settings(&plan.machines().config.only(Scope::Broker));
     BrokerConfig { id, port: CONTROLLER_PORT, advertised, rack: None, settings, ..broker_config(plan, 1) }
 }
 
@@ -109,32 +109,32 @@ fn controller_config(plan: &Plan, id: u32) -> BrokerConfig {
 const DATA_DIR: &str = "data";
 
 /// The paths of a broker's log directories.
-pub fn log_dirs(cluster: &plan::Cluster) -> Vec<String> {
+pub fn log_dirs(cluster: &plan::Machines) -> Vec<String> {
     broker::log_dirs(DATA_DIR, cluster.log_dirs() as usize)
 }
 
 fn broker_config(plan: &Plan, id: u32) -> BrokerConfig {
     let name = format!("broker-{id}");
-    let mut settings = services::settings(&plan.cluster.broker_config(id));
-    if let Some(topic) = plan.topics.iter().find(|topic| topic.name == plan::OFFSETS_TOPIC) {
+    let mut settings = services::settings(&plan.machines().broker_config(id));
+    if let Some(topic) = plan.topics().iter().find(|topic| topic.name == plan::OFFSETS_TOPIC) {
         settings.insert("offsets.topic.num.partitions".into(), topic.partitions.to_string());
     }
-    if let Some(topic) = plan.topics.iter().find(|topic| topic.name == plan::TRANSACTIONS_TOPIC) {
+    if let Some(topic) = plan.topics().iter().find(|topic| topic.name == plan::TRANSACTIONS_TOPIC) {
         settings.insert("transaction.state.log.num.partitions".into(), topic.partitions.to_string());
     }
-    if let Some(topic) = plan.topics.iter().find(|topic| topic.name == plan::SHARE_STATE_TOPIC) {
+    if let Some(topic) = plan.topics().iter().find(|topic| topic.name == plan::SHARE_STATE_TOPIC) {
         settings.insert("share.coordinator.state.topic.num.partitions".into(), topic.partitions.to_string());
     }
     BrokerConfig {
         id: id as i32,
-        rack: plan.cluster.rack(id).map(str::to_owned),
+        rack: plan.machines().rack(id).map(str::to_owned),
         port: KAFKA_PORT,
         advertised: Address::new(&name, KAFKA_PORT),
-        zookeeper: (1..=plan.cluster.zookeepers).map(|id| Address::new(&format!("zk-{id}"), 2181)).collect(),
+        zookeeper: (1..=plan.machines().zookeepers).map(|id| Address::new(&format!("zk-{id}"), 2181)).collect(),
         controllers: voters(plan),
         settings,
         flaws: flaws(plan),
         data: DATA_DIR.into(),
-        restart: plan.cluster.restart.map(|restart| std::time::Duration::from_nanos(restart.nanos())),
+        restart: plan.machines().restart.map(|restart| std::time::Duration::from_nanos(restart.nanos())),
     }
 }

@@ -21,7 +21,7 @@ pub fn find(comparison: &Comparison, target: &Target, view: &View<'_>) -> Option
         Target::Partition(topic, index) => partition_obstacle(Partition::new(topic, *index as i32), view),
         Target::EveryPartition(topic) => topic_obstacle(topic, comparison, view),
         Target::Name(name) => {
-            let is_topic = view.plan.topics.iter().any(|topic| topic.name == *name);
+            let is_topic = view.plan.topics().iter().any(|topic| topic.name == *name);
             if is_topic { topic_obstacle(name, comparison, view) } else { service_obstacle(name, view) }
         }
         Target::Cluster => view.state.nodes.keys().find_map(|node| view.state.obstacle_of_node(*node)),
@@ -32,9 +32,9 @@ pub fn find(comparison: &Comparison, target: &Target, view: &View<'_>) -> Option
 /// The topics of the members of stable groups, if every partition can take writes with `acks=all`.
 pub fn served_readers(View { plan, state, .. }: &View<'_>) -> Vec<(Name, Name)> {
     let is_up = |id: i32| state.obstacle_of_node(trace::broker_name(id)).is_none();
-    let of_brokers = plan.cluster.broker_config(1);
-    let min_insync = |topic: &str| match plan.topics.iter().find(|it| it.name == topic) {
-        Some(topic) => topic.effective_config(&plan.cluster).integer("min.insync.replicas"),
+    let of_brokers = plan.machines().broker_config(1);
+    let min_insync = |topic: &str| match plan.topics().iter().find(|it| it.name == topic) {
+        Some(topic) => topic.effective_config(plan.machines()).integer("min.insync.replicas"),
         None if topic == plan::TRANSACTIONS_TOPIC => of_brokers.integer("transaction.state.log.min.isr"),
         // A program may have created the topic with the usual 2.
         None => of_brokers.integer("min.insync.replicas").max(2),
@@ -107,7 +107,7 @@ fn with_setting(obstacle: Obstacle, needed: &str, view: &View<'_>) -> Obstacle {
 
 fn describe_lack_of_brokers(needed: &str, view: &View<'_>) -> Option<String> {
     let (topic, setting) = INTERNAL_TOPICS.iter().find(|(topic, _)| *topic == needed)?;
-    let (replicas, brokers) = (view.plan.cluster.broker_config(1).integer(setting), view.plan.cluster.brokers);
+    let (replicas, brokers) = (view.plan.machines().broker_config(1).integer(setting), view.plan.machines().brokers);
     let exists = view.state.partitions.keys().any(|partition| partition.topic.as_str() == *topic);
     (!exists && replicas > i64::from(brokers)).then(|| format!("{setting}={replicas}, brokers: {brokers}"))
 }
@@ -127,8 +127,8 @@ fn explain_missing_offsets_topic(findings: &mut [Finding], view: &View<'_>) {
 
 /// Finds the obstacle that keeps a partition from working, given its topic's `min.insync.replicas`.
 fn partition_obstacle(partition: Partition, view: &View<'_>) -> Option<Obstacle> {
-    let topic = view.plan.topics.iter().find(|topic| topic.name == partition.topic.as_str());
-    let config = topic.map(|topic| topic.effective_config(&view.plan.cluster));
+    let topic = view.plan.topics().iter().find(|topic| topic.name == partition.topic.as_str());
+    let config = topic.map(|topic| topic.effective_config(view.plan.machines()));
     let min_insync = config.map_or(1, |config| config.integer("min.insync.replicas"));
     let found = view.state.obstacle_of_partition(partition, min_insync.max(1) as usize);
     found.map(|obstacle| with_setting(obstacle, partition.topic.as_str(), view))

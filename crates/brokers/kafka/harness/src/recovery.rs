@@ -49,7 +49,7 @@ struct ControlTimes {
 
 /// The deadlines of a plan. `None` if the network or the timeouts bound no recovery even without faults.
 pub(super) fn spec(plan: &Plan, context: &Context) -> Option<RecoverySpec> {
-    let cluster = &plan.cluster;
+    let cluster = plan.machines();
     let overridden = cluster.overrides.iter().map(|broker| cluster.broker_config(broker.id));
     let settings = Settings(overridden.chain([cluster.config.clone()]).collect());
     let control = if context.kraft { kraft_times(plan, &settings) } else { zookeeper_times(plan, &settings) };
@@ -109,7 +109,7 @@ fn kraft_times(plan: &Plan, settings: &Settings) -> ControlTimes {
     let tolerance_ns = fetch_tolerance.min(settings.shortest(&election)).min(session_tolerance.saturating_sub(linger));
     let [election, fetch, request] = [election, fetch, request].map(|name| settings.longest(&name));
     // A deposed leader resigns after 1.5 fetch timeouts. A node then gives up on it, and tries each voter in turn.
-    let discovery = 3 * fetch + u64::from(plan.cluster.controllers) * request;
+    let discovery = 3 * fetch + u64::from(plan.machines().controllers) * request;
     ControlTimes {
         election_ns: discovery + ELECTION_ROUNDS * (fetch + 2 * election),
         session_ns: settings.longest(session) + linger,
@@ -120,7 +120,7 @@ fn kraft_times(plan: &Plan, settings: &Settings) -> ControlTimes {
 }
 
 fn zookeeper_times(plan: &Plan, settings: &Settings) -> ControlTimes {
-    let config = &plan.cluster.config;
+    let config = &plan.machines().config;
     let tick = nanos(config, "tickTime");
     let ticks = |name| tick.saturating_mul(config.integer(name) as u64).min(1_000_000 * SECOND);
     let limit = |name, default| if config.integer(name) < 0 { default } else { nanos(config, name) };
@@ -153,7 +153,7 @@ fn max_min_insync(plan: &Plan, context: &Context, settings: &Settings) -> Map<Na
     let name = "min.insync.replicas";
     let of_brokers = settings.0.iter().map(|config| config.integer(name)).max().unwrap_or(1);
     let mut all: Map<Name, i32> = context.topics.iter().map(|(topic, spec)| (*topic, spec.min_insync)).collect();
-    for topic in plan.topics.iter().flat_map(|topic| plan.versions(topic)) {
+    for topic in plan.topics().iter().flat_map(|topic| plan.versions(topic)) {
         let value = if topic.config.gives(name) { topic.config.integer(name) } else { of_brokers };
         let known = all.entry(Name::new(&topic.name)).or_default();
         *known = (value as i32).max(*known);

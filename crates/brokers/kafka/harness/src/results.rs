@@ -32,22 +32,22 @@ impl Reporter for Kafka {
     }
 
     fn title(&self, plan: &Plan) -> String {
-        let topics = plan.topics.iter().filter(|topic| !topic.is_internal()).map(|topic| {
-            let min = topic.effective_config(&plan.cluster).integer("min.insync.replicas");
+        let topics = plan.topics().iter().filter(|topic| !topic.is_internal()).map(|topic| {
+            let min = topic.effective_config(plan.machines()).integer("min.insync.replicas");
             let (partitions, replicas) =
                 (counted(topic.partitions, "partition"), counted(topic.replication, "replica"));
             format!("{}: {partitions}, {replicas}, min ISR {min}", topic.name)
         });
         let topics: String =
             abbreviate(topics.collect(), "more topics").iter().flat_map(|topic| ["; ", topic]).collect();
-        let (brokers, metadata) = (plan.cluster.brokers, plan.cluster.metadata_nodes());
-        let flaws = match plan.cluster.flaws.as_slice() {
+        let (brokers, metadata) = (plan.machines().brokers, plan.machines().metadata_nodes());
+        let flaws = match plan.machines().flaws.as_slice() {
             [] => String::new(),
             flaws => format!("; with flaw {}", flaws.join(", ")),
         };
-        let metadata_nodes = match plan.cluster.combined {
+        let metadata_nodes = match plan.machines().combined {
             true => format!("{} of them controllers", metadata.count),
-            false if plan.cluster.zookeepers > 0 => counted(metadata.count, "ZooKeeper node"),
+            false if plan.machines().zookeepers > 0 => counted(metadata.count, "ZooKeeper node"),
             false => counted(metadata.count, "controller"),
         };
         let nodes = format!("{}, {metadata_nodes}", counted(brokers, "broker"));

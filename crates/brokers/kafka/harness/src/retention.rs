@@ -8,7 +8,7 @@ const RECORD_OVERHEAD: u64 = 1024;
 
 /// The setting that makes records of the topic expire, as the first broker sees it.
 pub(crate) fn setting(plan: &Plan, topic: &Topic) -> Option<Name> {
-    let broker = plan.cluster.broker_config(1);
+    let broker = plan.machines().broker_config(1);
     let config = topic.config.over_broker(&broker);
     let bytes = config.integer("retention.bytes");
     let by_time = config.gives("retention.ms").then(|| format!("retention.ms={}", config.duration("retention.ms")));
@@ -42,7 +42,7 @@ fn limits<'a>(plan: &'a Plan, topic: &'a Topic) -> impl Iterator<Item = Limits> 
             bytes: config.integer("retention.bytes").try_into().ok(),
         })
     };
-    (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id)).filter_map(of_broker)
+    (1..=plan.machines().brokers).map(|id| plan.machines().broker_config(id)).filter_map(of_broker)
 }
 
 /// Whether retention on any broker may delete records of the topic before the run ends. Allows a minute for the final

@@ -13,15 +13,15 @@ type Files = Vec<(String, FileContent)>;
 
 /// Scans every replica on every broker's disk. Replicas whose files are equal byte for byte are parsed once.
 pub fn scan_disks(world: &World, plan: &Plan) -> Vec<ScannedReplica> {
-    let directories = super::nodes::log_dirs(&plan.cluster);
+    let directories = super::nodes::log_dirs(plan.machines());
     let mut replicas: Vec<ScannedReplica> = Vec::new();
     // For each partition, the files that were parsed last and their index in `replicas`.
     let mut parsed: BTreeMap<Partition, (Files, usize)> = BTreeMap::new();
-    for id in 1..=plan.cluster.brokers {
+    for id in 1..=plan.machines().brokers {
         let node = broker_name(id as i32);
         let disk = world.disk(node.as_str());
-        for topic in &plan.topics {
-            let policy = |topic: plan::Topic| topic.effective_config(&plan.cluster).text("cleanup.policy");
+        for topic in plan.topics() {
+            let policy = |topic: plan::Topic| topic.effective_config(plan.machines()).text("cleanup.policy");
             let mut policies = plan.versions(topic).filter_map(policy);
             let compacted = topic.is_internal() || policies.any(|policy| policy.contains("compact"));
             for index in 0..plan.max_partitions(topic) as i32 {

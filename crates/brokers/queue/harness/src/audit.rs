@@ -67,8 +67,8 @@ impl<'a> Audit<'a> {
             Core::Nodes(names) => names.iter().any(|name| name == broker_name(*id as i32).as_str()),
             Core::All | Core::Random => true,
         };
-        let brokers = (1..=plan.cluster.brokers).filter(is_in_core).collect();
-        let queues = plan.queueing.queues.iter().map(|queue| &queue.name).chain(&plan.undeclared);
+        let brokers = (1..=plan.machines().brokers).filter(is_in_core).collect();
+        let queues = plan.queueing().queues.iter().map(|queue| &queue.name).chain(&plan.undeclared);
         let queues = queues.map(|name| (Name::new(name), Cell::new(Status::Unfinished)));
         Audit { host, brokers, queues: queues.collect(), last_message: Cell::new(host.now()) }
     }

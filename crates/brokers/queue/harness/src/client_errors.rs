@@ -1,6 +1,6 @@
 //! Tracks the errors with which brokers closed the channels and connections of services.
 
-use plan::Cluster;
+use plan::Machines;
 use sorted::Map;
 use state::ClusterState;
 use trace::{Event, EventKind, Name};
@@ -41,7 +41,7 @@ impl QueueClientErrors {
     }
 
     /// Describes the errors after which one of these nodes made no progress.
-    pub fn unresolved(&self, nodes: &[Name], state: &ClusterState, cluster: &Cluster) -> Vec<String> {
+    pub fn unresolved(&self, nodes: &[Name], state: &ClusterState, cluster: &Machines) -> Vec<String> {
         let errors = self.0.iter().filter(|(node, _)| nodes.contains(node));
         let unresolved = errors.filter(|(node, (_, before))| progress(state, **node) == *before);
         unresolved
@@ -51,7 +51,7 @@ impl QueueClientErrors {
 }
 
 /// Adds the settings that decide a login to an error of one. A run has no log file, to which RabbitMQ's text refers.
-fn with_remedy(error: &str, cluster: &Cluster) -> String {
+fn with_remedy(error: &str, cluster: &Machines) -> String {
     let [_, _, virtual_host] = cluster.amqp_login();
     if let Some(error) = error.strip_suffix(SEE_LOG) {
         format!("{error} Pass {{url}} to the program, or declare its user with [[user]]")

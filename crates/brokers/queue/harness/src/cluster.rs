@@ -116,10 +116,10 @@ impl Topology for QueueCluster {
     }
 
     fn hops(&self, plan: &Plan, producer: &Producer) -> u32 {
-        let mut queues = plan.queues_of(producer).into_iter().filter_map(|name| plan.queueing.queue(name));
+        let mut queues = plan.queues_of(producer).into_iter().filter_map(|name| plan.queueing().queue(name));
         let leaves_broker = |queue: &Queue| match queue.queue_type {
             QueueType::Classic => false,
-            QueueType::Quorum | QueueType::Mirrored => plan.cluster.brokers > 1,
+            QueueType::Quorum | QueueType::Mirrored => plan.machines().brokers > 1,
             QueueType::Shared => queue.durable && producer.publisher.as_ref().is_some_and(|it| it.persistent),
         };
         if queues.any(leaves_broker) { 3 } else { 2 }

@@ -106,7 +106,7 @@ impl<D: MarkDetector> Fold for QueueFold<D> {
 
     fn finish(&self, View { plan, state, .. }: &View<'_>, results: &mut FoldResults) {
         let clients = nodes_of(plan, "clients");
-        results.client_error = self.client_errors.unresolved(&clients, state, &plan.cluster).into_iter().next();
+        results.client_error = self.client_errors.unresolved(&clients, state, plan.machines()).into_iter().next();
         results.reached_limits = self.reached_limits.describe();
         results.assumes_expiry = self.assumes_expiry;
         results.unmade_checks.extend(self.subscription_names.unmade_check());

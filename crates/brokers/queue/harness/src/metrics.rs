@@ -11,7 +11,9 @@ use crate::takeovers::Takeovers;
 pub fn value(view: &View<'_>, takeovers: &Takeovers, function: &Function, target: &Target) -> Option<i64> {
     let value = match (function.name, target) {
         ("in-sync", Target::Cluster) => is_cluster_in_sync(view)?.into(),
-        (_, Target::Name(name)) if view.plan.queueing.queue(name).is_some() || view.plan.undeclared.contains(name) => {
+        (_, Target::Name(name))
+            if view.plan.queueing().queue(name).is_some() || view.plan.undeclared.contains(name) =>
+        {
             of_queue(view, takeovers, function.name, name)?
         }
         (_, Target::Name(name)) => of_service(view, function.name, name)?,
@@ -21,7 +23,7 @@ pub fn value(view: &View<'_>, takeovers: &Takeovers, function: &Function, target
 }
 
 fn is_cluster_in_sync(View { plan, state, now, .. }: &View<'_>) -> Option<bool> {
-    let mut queues = plan.queueing.queues.iter().filter_map(|queue| state.queue(&queue.name)).peekable();
+    let mut queues = plan.queueing().queues.iter().filter_map(|queue| state.queue(&queue.name)).peekable();
     if queues.peek().is_some() {
         return Some(queues.all(|queue| state.is_queue_in_sync(queue, *now)));
     }

@@ -37,7 +37,7 @@ fn of_name(name: &str, view: &View<'_>) -> Option<Obstacle> {
     let of_queue = |queue: &str| state.obstacle_of_queue(Name::new(queue));
     let of_nodes =
         |service: &str| plan.first_nodes(service).iter().find_map(|node| state.obstacle_of_node(Name::new(node)));
-    if plan.queueing.queue(name).is_some() || plan.undeclared.iter().any(|it| it == name) {
+    if plan.queueing().queue(name).is_some() || plan.undeclared.iter().any(|it| it == name) {
         let mut consumers = plan.consumers.iter().filter(|consumer| consumer.topics.iter().any(|queue| queue == name));
         return of_queue(name).or_else(|| consumers.find_map(|consumer| of_nodes(&consumer.name)));
     }

@@ -26,8 +26,8 @@ const STOP_TIMEOUT_NS: u64 = 30_000_000_000;
 /// Waits until each queue with an owner has been declared once, so that a run does not begin with unroutable messages.
 pub async fn wait_for_owned_queues(host: &Host, plan: &Plan, state: &RunState) {
     let deadline = host.now() + OWNER_TIMEOUT;
-    let is_added_later = |queue: &str| plan.queueing.subscriptions.get(queue).is_some_and(|it| it.is_added);
-    let owned = plan.queueing.queues.iter().filter(|queue| queue.owner.is_some() && !is_added_later(&queue.name));
+    let is_added_later = |queue: &str| plan.queueing().subscriptions.get(queue).is_some_and(|it| it.is_added);
+    let owned = plan.queueing().queues.iter().filter(|queue| queue.owner.is_some() && !is_added_later(&queue.name));
     while host.now() < deadline && owned.clone().any(|queue| !state.created_topics.borrow().contains(&queue.name)) {
         host.sleep(SETUP_POLL_INTERVAL).await;
     }

@@ -11,10 +11,11 @@ pub fn title(plan: &Plan, product: &str, others: Vec<String>, more: &str) -> Str
         QueueType::Shared => format!("queue {}", queue.name),
         other => format!("{} queue {}", other.name(), queue.name),
     };
-    let queues = abbreviate(plan.queueing.declared_queues().map(label).chain(others).collect(), more);
-    let (brokers, version) = (plan.cluster.brokers, &plan.queueing.version);
+    let queues = abbreviate(plan.queueing().declared_queues().map(label).chain(others).collect(), more);
+    let (brokers, version) = (plan.machines().brokers, &plan.queueing().version);
     let mut parts = vec![format!("{product} {version}, {}", strings::counted(brokers, "broker"))];
     parts.extend((!queues.is_empty()).then(|| queues.join(", ")));
-    parts.extend((!plan.cluster.flaws.is_empty()).then(|| format!("with flaw {}", plan.cluster.flaws.join(", "))));
+    parts
+        .extend((!plan.machines().flaws.is_empty()).then(|| format!("with flaw {}", plan.machines().flaws.join(", "))));
     parts.join("; ")
 }

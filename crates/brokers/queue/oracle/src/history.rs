@@ -51,7 +51,7 @@ impl MessageHistory {
     pub fn of(plan: Option<&Plan>, events: &[Event], id: u64) -> MessageHistory {
         let is_whole = events.first().is_some_and(|first| first.id == EventId(1))
             && events.iter().rev().any(|event| event.kind == EventKind::RunEnded);
-        let system = plan.map_or_else(|| state::system_of(events), |plan| plan.system);
+        let system = plan.map_or_else(|| state::system_of(events), |plan| plan.system());
         let tally = replay(system, plan, events, is_whole);
         let broker = tally.ledger.context.broker;
         let Some(life) = tally.message(id) else {

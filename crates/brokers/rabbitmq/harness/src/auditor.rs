@@ -70,7 +70,7 @@ impl Auditor<'_> {
         status: &Cell<Status>,
     ) -> Result<std::convert::Infallible, Failure> {
         let mut channel = self.subscribe(broker, queue).await?;
-        let is_quorum = self.plan.queueing.queue(queue.as_str()).is_none_or(|it| it.queue_type == QueueType::Quorum);
+        let is_quorum = self.plan.queueing().queue(queue.as_str()).is_none_or(|it| it.queue_type == QueueType::Quorum);
         let mut may_withhold = self.plan.original.is_selected() && is_quorum;
         loop {
             let Ok(event) = self.host.timeout(POLL_INTERVAL, channel.next()).await else {

@@ -87,7 +87,7 @@ impl Service<'_> {
             Some(channel) => channel,
             None => connection.open_channel(cause).await?,
         };
-        if self.plan.queueing.queue(queue.as_str()).is_some_and(|it| it.owner.as_ref() == Some(&self.consumer.name)) {
+        if self.plan.queueing().queue(queue.as_str()).is_some_and(|it| it.owner.as_ref() == Some(&self.consumer.name)) {
             let queueing = &self.plan.declared_topology();
             let owned = queueing.queue(queue.as_str()).expect("only a [[queue]] has an owner");
             for method in declare::queue_with_bindings(owned, queueing) {

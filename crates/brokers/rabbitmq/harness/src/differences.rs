@@ -38,13 +38,13 @@ pub(crate) const DIFFERENCES: &[KnownDifference] = &[
     },
     KnownDifference {
         id: "memory-of-messages",
-        applies: |run| run.plan.cluster.config.gives("vm_memory_high_watermark.absolute"),
+        applies: |run| run.plan.machines().config.gives("vm_memory_high_watermark.absolute"),
         influence: Influence::Outcome,
         text: "only messages count towards the memory alarm. A real node also needs at least 66 MB for itself, so subtract that from its watermark",
     },
     KnownDifference {
         id: "overflow-in-bursts",
-        applies: |run| run.has_reached("publish-nacked") && run.plan.queueing.queues.iter().any(rejects_in_quorum),
+        applies: |run| run.has_reached("publish-nacked") && run.plan.queueing().queues.iter().any(rejects_in_quorum),
         influence: Influence::Outcome,
         text: "a full quorum queue takes a fixed number of further messages in a burst, where RabbitMQ took 36 to 180. Repeat the run with --original",
     },
@@ -71,18 +71,18 @@ pub(crate) const DIFFERENCES: &[KnownDifference] = &[
 ];
 
 fn is_version_3(run: &Evidence<'_>) -> bool {
-    run.plan.queueing.is_rabbitmq_3()
+    run.plan.queueing().is_rabbitmq_3()
 }
 
 fn has_classic_queue(run: &Evidence<'_>) -> bool {
-    run.plan.queueing.queues.iter().any(|queue| queue.queue_type == QueueType::Classic)
+    run.plan.queueing().queues.iter().any(|queue| queue.queue_type == QueueType::Classic)
 }
 
 /// With a majority of its members left, a replicated queue does not wait for a node.
 fn waits_for_a_start(run: &Evidence<'_>) -> bool {
     let restarted =
         run.state.nodes.iter().filter(|(node, process)| trace::broker_id(**node).is_some() && process.incarnation > 0);
-    has_classic_queue(run) || 2 * restarted.count() >= run.plan.cluster.brokers as usize
+    has_classic_queue(run) || 2 * restarted.count() >= run.plan.machines().brokers as usize
 }
 
 fn writes_without_confirms(run: &Evidence<'_>) -> bool {
@@ -95,7 +95,7 @@ fn share_a_node(first: &FaultState, second: &FaultState) -> bool {
 }
 
 fn steps_a_clock_under_a_time_to_live(run: &Evidence<'_>) -> bool {
-    let queueing = &run.plan.queueing;
+    let queueing = run.plan.queueing();
     let has_step =
         run.plan.faults.iter().any(|fault| matches!(fault.kind, FaultKind::Clock { jump, .. } if jump.nanos() > 0));
     let expires = queueing.queues.iter().any(|queue| queue.integer("x-message-ttl").is_some())

@@ -91,7 +91,7 @@ impl Broker for RabbitMq {
     /// An original has its own management plugin, whose port needs a listener only to end TLS.
     fn other_listeners(&self, plan: &Plan) -> Vec<Listener> {
         let management = Listener::of_brokers(plan, rabbitmq_broker::MANAGEMENT_PORT, http1::framing());
-        (!plan.original.is_selected() || plan.cluster.tls).then_some(management).into_iter().collect()
+        (!plan.original.is_selected() || plan.machines().tls).then_some(management).into_iter().collect()
     }
 
     fn add_nodes(&self, run: &RunContext) {

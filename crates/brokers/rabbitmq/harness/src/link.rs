@@ -13,7 +13,7 @@ pub fn address(id: u32) -> Address {
 
 /// The configuration of a client with the plan's first user and virtual host.
 pub fn login(plan: &plan::Plan) -> ClientConfig {
-    let [user, password, virtual_host] = plan.cluster.amqp_login();
+    let [user, password, virtual_host] = plan.machines().amqp_login();
     let (user, password) = plan.users.first().map_or((user, password), |it| (it.name.clone(), it.password.clone()));
     ClientConfig { user, password, virtual_host: virtual_host.as_str().into(), heartbeat: None }
 }
@@ -21,12 +21,12 @@ pub fn login(plan: &plan::Plan) -> ClientConfig {
 /// Like [`login`], for the virtual host of the plan's queue or exchange `name`.
 pub fn login_for(plan: &plan::Plan, name: &str) -> ClientConfig {
     let config = login(plan);
-    ClientConfig { virtual_host: plan.definitions.split(name).0.map_or(config.virtual_host, Into::into), ..config }
+    ClientConfig { virtual_host: plan.definitions().split(name).0.map_or(config.virtual_host, Into::into), ..config }
 }
 
 /// The name of the plan's queue or exchange within its virtual host.
 pub fn local_name<'a>(plan: &plan::Plan, name: &'a str) -> &'a str {
-    plan.definitions.split(name).1
+    plan.definitions().split(name).1
 }
 
 /// The brokers of one service process, and its position among them.

@@ -19,7 +19,7 @@ use super::setup::declare_all;
 
 /// Registers the brokers without starting them. A setting that a broker refuses becomes the run's setup error.
 pub fn add_cluster(RunContext { world, plan, state, shutdowns, .. }: &RunContext) {
-    for id in 1..=plan.cluster.brokers {
+    for id in 1..=plan.machines().brokers {
         let (name, shutdowns) = (broker_name(id as i32), shutdowns.clone());
         let config = config(plan, id).map_err(|error| error.to_string());
         let config = config.and_then(|config| Ok((start_options(plan, &config)?, config)));
@@ -36,13 +36,13 @@ pub fn add_cluster(RunContext { world, plan, state, shutdowns, .. }: &RunContext
 }
 
 fn config(plan: &Plan, id: u32) -> Result<Config, ConfigError> {
-    let peers = (1..=plan.cluster.brokers as i32).map(|id| (id, Address::new(broker_name(id), DISTRIBUTION_PORT)));
-    let version = if plan.queueing.is_rabbitmq_3() { Version::V3_10 } else { Version::V4_2 };
+    let peers = (1..=plan.machines().brokers as i32).map(|id| (id, Address::new(broker_name(id), DISTRIBUTION_PORT)));
+    let version = if plan.queueing().is_rabbitmq_3() { Version::V3_10 } else { Version::V4_2 };
     let mut config = Config::new(id as i32, peers.collect(), version);
     config.is_default_vhost_root = true;
-    config.flaws = Flaws::parse(plan.cluster.flaws.iter().map(String::as_str))
+    config.flaws = Flaws::parse(plan.machines().flaws.iter().map(String::as_str))
         .unwrap_or_else(|error| panic!("unknown flaw in a validated scenario: {error}"));
-    plan.cluster.broker_settings(id).iter().try_for_each(|(key, value)| config.set(key, value))?;
+    plan.machines().broker_settings(id).iter().try_for_each(|(key, value)| config.set(key, value))?;
     let queues = plan.declared_topology().queues;
     let mirrored = queues.iter().filter(|queue| queue.queue_type == QueueType::Mirrored);
     let patterns: Vec<_> = mirrored.map(|queue| format!("^{}$", queue.name.replace('.', "\\."))).collect();
@@ -55,16 +55,16 @@ fn config(plan: &Plan, id: u32) -> Result<Config, ConfigError> {
 fn start_options(plan: &Plan, config: &Config) -> Result<StartOptions, String> {
     let mut options = StartOptions::default();
     options.management_port = Some(MANAGEMENT_PORT);
-    options.advertised = plan.cluster.tls.then_some(Ports::new(5671, 15671, true));
+    options.advertised = plan.machines().tls.then_some(Ports::new(5671, 15671, true));
     if !plan.users.is_empty() {
         let users = plan.users.iter().map(|user| User::administrator(&user.name, &user.password)).collect();
-        let given: Vec<&str> = plan.cluster.config.given().map(|(key, _)| key).collect();
+        let given: Vec<&str> = plan.machines().config.given().map(|(key, _)| key).collect();
         options.replace_default_user(users, &config.settings, &given);
     }
-    if !plan.definitions.is_empty() {
-        let checked = check_definitions(&plan.definitions.content, config, &options);
+    if !plan.definitions().is_empty() {
+        let checked = check_definitions(&plan.definitions().content, config, &options);
         checked.map_err(|reason| format!("cannot import the definitions: {reason}"))?;
-        options.definitions = Some(plan.definitions.for_brokers().into());
+        options.definitions = Some(plan.definitions().for_brokers().into());
     }
     Ok(options)
 }

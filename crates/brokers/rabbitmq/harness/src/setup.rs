@@ -49,7 +49,7 @@ pub async fn declare_all(host: Host, plan: &Plan, state: &RunState) {
 /// Waits until each broker accepts clients. An original one has then joined the cluster, and can be a member of a
 /// queue.
 async fn wait_for_brokers(host: &Host, plan: &Plan, state: &RunState) {
-    for broker in 1..=plan.cluster.brokers {
+    for broker in 1..=plan.machines().brokers {
         let report = |problem: &str| state.setup_error.replace(Some(format!("login on broker-{broker}: {problem}")));
         report("no response");
         loop {
@@ -67,8 +67,8 @@ async fn wait_for_brokers(host: &Host, plan: &Plan, state: &RunState) {
 
 /// Each method in order, with its subject for an error, and the broker and the virtual host that get it.
 fn declarations(plan: &Plan) -> Vec<(String, (u32, String), Method)> {
-    let (queueing, [.., default_vhost]) = (&plan.declared_topology(), plan.cluster.amqp_login());
-    let imported = declare::definitions(&plan.definitions.content).into_iter();
+    let (queueing, [.., default_vhost]) = (&plan.declared_topology(), plan.machines().amqp_login());
+    let imported = declare::definitions(&plan.definitions().content).into_iter();
     let imported = imported.map(|(subject, vhost, method)| (subject, (1, vhost.to_owned()), method));
     let exchanges = queueing.exchanges.iter().map(|it| (format!("exchange {}", it.name), 1, declare::exchange(it)));
     let bindings = queueing.bindings.iter().filter(|it| it.to_exchange);

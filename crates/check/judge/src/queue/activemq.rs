@@ -20,8 +20,8 @@ impl ActiveMqSettings {
     fn of(plan: &Plan) -> ActiveMqSettings {
         let smallest = |key| {
             // A negative value means no limit.
-            let value = |id| u64::try_from(plan.cluster.broker_config(id).integer(key)).unwrap_or(u64::MAX);
-            let values = (1..=plan.cluster.brokers).map(value);
+            let value = |id| u64::try_from(plan.machines().broker_config(id).integer(key)).unwrap_or(u64::MAX);
+            let values = (1..=plan.machines().brokers).map(value);
             values.min().unwrap_or(0)
         };
         ActiveMqSettings {

@@ -127,8 +127,8 @@ impl Context {
                 programs,
                 may_skip: plan.consumers.iter().any(|it| it.failures.on_failure == Reaction::Skip),
                 blocking_consumers,
-                brokers: plan.cluster.brokers as usize,
-                ..broker_settings(plan.system, Some(plan))
+                brokers: plan.machines().brokers as usize,
+                ..broker_settings(plan.system(), Some(plan))
             }),
             clients: built_in_producers(plan),
             programs: nodes,

@@ -14,10 +14,11 @@ pub(super) fn context(plan: Option<&Plan>) -> QueueContext {
 
 fn recovery_timeouts(plan: &Plan) -> Option<RecoveryTimeouts> {
     // Nodes of version 3.10 stay partitioned after healing, and wait for each other when they start, so no deadline holds.
-    if plan.queueing.is_rabbitmq_3() {
+    if plan.queueing().is_rabbitmq_3() {
         return None;
     }
-    let has_heartbeats = (1..=plan.cluster.brokers).all(|id| plan.cluster.broker_config(id).integer("heartbeat") > 0);
+    let has_heartbeats =
+        (1..=plan.machines().brokers).all(|id| plan.machines().broker_config(id).integer("heartbeat") > 0);
     let heartbeat = |_: &Consumer, subscriber: &Subscriber| match subscriber.heartbeat {
         Some(heartbeat) => heartbeat.nanos(),
         None if has_heartbeats => longest_setting(plan, "heartbeat") * SECOND,

@@ -65,7 +65,7 @@ impl RecoveryTimeouts {
         let clients = plan.producers.iter().map(|it| it.count).chain(plan.consumers.iter().map(|it| it.count));
         let clients = clients.chain(plan.services.iter().map(|it| it.count));
         Some(RecoveryTimeouts {
-            brokers: (1..=plan.cluster.brokers).map(|id| broker_name(id as i32)).collect(),
+            brokers: (1..=plan.machines().brokers).map(|id| broker_name(id as i32)).collect(),
             slack: 10 * SECOND + 100 * (latency + sync),
             // The clients share a broker, which may serve them in turn.
             round: SECOND / 50 * clients.map(u64::from).sum::<u64>() + 8 * (latency + sync),
@@ -81,6 +81,6 @@ impl RecoveryTimeouts {
 
 /// The longest value of a setting on any broker, in the setting's own unit.
 pub(super) fn longest_setting(plan: &Plan, key: &str) -> u64 {
-    let values = (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id).integer(key).unsigned_abs());
+    let values = (1..=plan.machines().brokers).map(|id| plan.machines().broker_config(id).integer(key).unsigned_abs());
     values.max().unwrap_or(0)
 }

@@ -6,9 +6,9 @@ use super::aspects::*;
 use super::{Guarantees, switch};
 
 pub(super) fn add(plan: &Plan, all: &mut Guarantees) {
-    plan.topics.iter().for_each(|topic| add_topic(plan, topic, all));
+    plan.topics().iter().for_each(|topic| add_topic(plan, topic, all));
     let is_built_in = |service: &str, topic: &String| {
-        plan.program(service).is_none() && plan.topics.iter().any(|it| it.name == *topic)
+        plan.program(service).is_none() && plan.topics().iter().any(|it| it.name == *topic)
     };
     for producer in plan.producers.iter().filter(|it| it.direct.is_none() && is_built_in(&it.name, &it.topic)) {
         let subject = format!("{} writes {}", producer.name, producer.topic);
@@ -31,7 +31,7 @@ pub(super) fn add(plan: &Plan, all: &mut Guarantees) {
 }
 
 fn add_topic(plan: &Plan, topic: &Topic, all: &mut Guarantees) {
-    let (subject, config) = (format!("topic {}", topic.name), topic.effective_config(&plan.cluster));
+    let (subject, config) = (format!("topic {}", topic.name), topic.effective_config(plan.machines()));
     all.add(&subject, REPLICAS, topic.replication);
     all.add(&subject, UNCLEAN, config.boolean(UNCLEAN.name));
     for aspect in [MIN_ISR, FLUSH, RETENTION_MS, RETENTION_BYTES] {

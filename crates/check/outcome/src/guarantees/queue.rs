@@ -6,7 +6,7 @@ use super::aspects::*;
 use super::{Guarantees, switch};
 
 pub(super) fn add(plan: &Plan, all: &mut Guarantees) {
-    let queueing = &plan.queueing;
+    let queueing = plan.queueing();
     // A program's own declaration replaces that of a provisional queue.
     let is_stated = |queue: &&Queue| !queueing.subscriptions.contains_key(&queue.name) && !queue.is_provisional;
     queueing.queues.iter().filter(is_stated).for_each(|queue| add_queue(queue, all));

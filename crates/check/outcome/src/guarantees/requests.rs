@@ -48,9 +48,16 @@ impl Requests {
         let intern = |name: &String| Name::new(name).as_str();
         (plan.has_programs()).then(|| Requests {
             services: plan.programs().map(|it| intern(&it.service)).collect(),
-            named_queues: plan.queueing.queues.iter().map(|it| &it.name).chain(&plan.undeclared).map(intern).collect(),
+            named_queues: plan
+                .queueing()
+                .queues
+                .iter()
+                .map(|it| &it.name)
+                .chain(&plan.undeclared)
+                .map(intern)
+                .collect(),
             declared: plan
-                .queueing
+                .queueing()
                 .queues
                 .iter()
                 .filter(|it| it.is_provisional)

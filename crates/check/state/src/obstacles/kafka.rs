@@ -52,12 +52,12 @@ impl ClusterState {
     /// Describes an ISR that is too small for writes with `acks=all`.
     pub(crate) fn diagnose_isr(&self, partition: Partition, plan: &Plan) -> Option<Diagnosis> {
         let state = self.partitions.get(&partition)?;
-        let config = match plan.topics.iter().find(|it| it.name == partition.topic.as_str()) {
-            Some(topic) => topic.effective_config(&plan.cluster),
-            None => plan.cluster.broker_config(1),
+        let config = match plan.topics().iter().find(|it| it.name == partition.topic.as_str()) {
+            Some(topic) => topic.effective_config(plan.machines()),
+            None => plan.machines().broker_config(1),
         };
         // From Kafka 3.7 the setting is capped at the number of replicas (KAFKA-15583).
-        let cap = if plan.cluster.is_at_least(3, 7) { state.assignment.len() } else { usize::MAX };
+        let cap = if plan.machines().is_at_least(3, 7) { state.assignment.len() } else { usize::MAX };
         let min_insync = usize::try_from(config.integer("min.insync.replicas")).unwrap_or(1).min(cap);
         self.describe_isr(partition, min_insync).filter(|_| state.isr.len() < min_insync)
     }

@@ -49,7 +49,7 @@ pub(super) fn diagnose_alarm(state: &ClusterState) -> Option<Diagnosis> {
 
 /// With Mnesia, a node that starts while no other serves waits for all nodes that still ran when it stopped.
 pub(crate) fn diagnose_start(plan: &Plan, state: &ClusterState, stops: &StopTimes) -> Option<Diagnosis> {
-    if plan.cluster.is_at_least(4, 0) {
+    if plan.machines().is_at_least(4, 0) {
         return None;
     }
     let brokers = || state.nodes.iter().filter(|(node, _)| broker_id(**node).is_some());

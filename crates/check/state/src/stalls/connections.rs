@@ -57,9 +57,9 @@ impl Connections {
         let problems: Vec<Diagnosis> = tried.iter().filter_map(|broker| state.diagnose_node(*broker)).collect();
         let event = problems.iter().map(|problem| problem.event).max()?;
         let reasons = problems.iter().map(|problem| problem.words.as_str()).collect::<Vec<_>>().join(", ");
-        Some(match tried.len() < plan.cluster.brokers as usize {
+        Some(match tried.len() < plan.machines().brokers as usize {
             true => Diagnosis::new(event, format!("{reasons}, and {node} tries no other broker"))
-                .decided_by(Scope::Producer, Dialect::of(plan.system).address_setting),
+                .decided_by(Scope::Producer, Dialect::of(plan.system()).address_setting),
             false => Diagnosis::new(event, reasons),
         })
     }

@@ -43,7 +43,7 @@ pub(crate) struct KafkaActivities {
 impl KafkaActivities {
     pub fn new(plan: &Plan) -> KafkaActivities {
         let mut readers: Map<Name, Reader> = Map::new();
-        let consumers = plan.consumers.iter().filter(|it| !plan.topics.is_empty() && it.program.is_none());
+        let consumers = plan.consumers.iter().filter(|it| !plan.topics().is_empty() && it.program.is_none());
         for consumer in consumers.filter(|it| it.share_group().is_none()) {
             let reader = readers.entry(Name::new(consumer.group.as_ref().unwrap_or(&consumer.name))).or_default();
             reader.nodes.extend(plan.group(&consumer.name).iter().flatten().map(Name::from));
@@ -52,14 +52,18 @@ impl KafkaActivities {
             reader.reads_uncommitted = consumer.config.text("isolation.level").as_deref() != Some("read_committed");
         }
         let max_age = |topic: &plan::Topic| {
-            let config = topic.effective_config(&plan.cluster);
+            let config = topic.effective_config(plan.machines());
             let deletes = config.text("cleanup.policy")?.contains("delete") && plan.versions(topic).count() == 1;
             let retention_ms = u64::try_from(config.integer("retention.ms")).ok().filter(|_| deletes)?;
-            let interval = plan.cluster.broker_config(1).duration("log.retention.check.interval.ms").nanos();
+            let interval = plan.machines().broker_config(1).duration("log.retention.check.interval.ms").nanos();
             let max_age = retention_ms.checked_mul(1_000_000)?.checked_add(interval.max(FIRST_RETENTION_NS))?;
             (max_age < 24 * 3600 * SECOND).then(|| (Name::new(&topic.name), max_age))
         };
-        KafkaActivities { readers, max_ages: plan.topics.iter().filter_map(max_age).collect(), retentions: Map::new() }
+        KafkaActivities {
+            readers,
+            max_ages: plan.topics().iter().filter_map(max_age).collect(),
+            retentions: Map::new(),
+        }
     }
 
     /// Records an event, and returns the error that it gives a client.
@@ -246,7 +250,7 @@ fn diagnose_follower(partition: Partition, plan: &Plan, state: &ClusterState) ->
     let mut followers = state.partitions.get(&partition)?.isr.iter().map(broker_name);
     let (follower, (event, problem)) = followers.find_map(|it| Some((it, state.node_problem(it)?)))?;
     let words = format!("{follower} {problem}, and acks=all waits until it has left the ISR of {partition}");
-    let config = plan.cluster.broker_config(1);
+    let config = plan.machines().broker_config(1);
     let session = state.session_setting();
     let ends_session = state.is_silent(follower) && config.duration(session) <= config.duration(MAX_LAG);
     Some(Diagnosis::new(event, words).decided_by(Scope::Broker, if ends_session { session } else { MAX_LAG }))

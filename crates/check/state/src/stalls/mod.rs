@@ -197,7 +197,7 @@ impl Key {
     fn to_wait(self, plan: &Plan, at: u64, seconds: u64) -> Wait {
         let Key { subject, work, target, .. } = self;
         let is_service = plan.consumers.iter().any(|it| it.name == subject.as_str() && it.group.is_none());
-        let is_group = matches!(work, Work::Read | Work::Process) && !is_service && !plan.topics.is_empty();
+        let is_group = matches!(work, Work::Read | Work::Process) && !is_service && !plan.topics().is_empty();
         Wait {
             at,
             seconds,
@@ -334,7 +334,7 @@ impl Stalls {
             Some(exhaustion::diagnose(key, &self.plan, state).unwrap_or(diagnosis))
         };
         self.diagnose_client(key, state, held)
-            .or_else(|| (Dialect::of(self.plan.system).diagnose_start)(&self.plan, state, &self.stops))
+            .or_else(|| (Dialect::of(self.plan.system()).diagnose_start)(&self.plan, state, &self.stops))
             .or_else(of_brokers)
             .or_else(of_connections)
             .or_else(|| self.diagnose_failure(key, state))
@@ -345,7 +345,7 @@ impl Stalls {
     fn diagnose_client(&self, key: &Key, state: &ClusterState, held: u64) -> Option<Diagnosis> {
         let node = key.node?;
         let diagnosis = state.diagnose_node(node)?;
-        let dialect = Dialect::of(self.plan.system);
+        let dialect = Dialect::of(self.plan.system());
         Some(match key.work {
             // No timeout takes the messages away from a consumer whose connection works.
             Work::Hold if state.is_slow_consumer_fault(diagnosis.event) => with_prefetch(diagnosis, held),

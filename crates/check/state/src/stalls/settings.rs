@@ -9,11 +9,11 @@ use crate::story::{WaitSetting, wait_settings};
 
 /// The setting with the value that it has for an activity.
 pub(super) fn look_up(plan: &Plan, key: &Key, (scope, name): (Scope, &str)) -> WaitSetting {
-    assert!(wait_settings(plan.system).contains(&name), "{name} is missing from the settings that a wait can name");
+    assert!(wait_settings(plan.system()).contains(&name), "{name} is missing from the settings that a wait can name");
     let configs = match scope {
         Scope::Topic => Vec::from_iter(topic_config(plan, key.target)),
         Scope::Producer | Scope::Consumer => client_configs(plan, key.subject.as_str(), scope).cloned().collect(),
-        _ => vec![plan.cluster.broker_config(1)],
+        _ => vec![plan.machines().broker_config(1)],
     };
     let mut values = configs.iter().map(|config| value_in(plan, config, name));
     let first = values.next().flatten();
@@ -23,7 +23,7 @@ pub(super) fn look_up(plan: &Plan, key: &Key, (scope, name): (Scope, &str)) -> W
 }
 
 fn value_in(plan: &Plan, config: &Config, name: &str) -> Option<String> {
-    let setting = plan::find_setting(plan.system, config.scope(), name)?;
+    let setting = plan::find_setting(plan.system(), config.scope(), name)?;
     match (setting.kind, config.value(name)) {
         (_, Value::Unset) => None,
         (Kind::Milliseconds, _) => Some(config.duration(name).to_string()),
@@ -46,8 +46,8 @@ pub(super) fn explain(plan: &Plan, error: &ClientError) -> String {
 
 /// `None` if a fault changes the topic.
 fn topic_config(plan: &Plan, name: Name) -> Option<Config> {
-    let topic = plan.topics.iter().find(|it| it.name == name.as_str())?;
-    (plan.versions(topic).count() == 1).then(|| topic.effective_config(&plan.cluster))
+    let topic = plan.topics().iter().find(|it| it.name == name.as_str())?;
+    (plan.versions(topic).count() == 1).then(|| topic.effective_config(plan.machines()))
 }
 
 /// The settings of a built-in service, or of each one in a group.

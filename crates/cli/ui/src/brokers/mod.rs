@@ -92,7 +92,7 @@ impl View {
 /// # Errors
 /// If the option of another broker is given.
 pub fn given_folder(arguments: &Confirm, plan: &Plan, variable: Option<&str>) -> Result<Option<PathBuf>, String> {
-    let (name, system) = (&plan.name, plan.system);
+    let (name, system) = (&plan.name, plan.system());
     match System::ALL.iter().find_map(|it| Some((*it, (Profile::of(*it).installation_option)(arguments)?))) {
         Some((given, folder)) if given == system => Ok(Some(folder)),
         Some((other, _)) => Err(format!("{name} is for {}: replace --{other} with --{system} DIR", system.title())),

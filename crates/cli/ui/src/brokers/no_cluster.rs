@@ -38,7 +38,7 @@ mod tests {
 
     fn plan() -> Plan {
         let mut plan = examples::plan();
-        plan.cluster.brokers = 0;
+        plan.cluster = None;
         plan
     }
 

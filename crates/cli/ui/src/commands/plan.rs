@@ -102,8 +102,8 @@ fn print(out: &mut impl Write, scenario: &Scenario, plan: &plan::Plan) -> Result
     (View::of(plan).print_topology)(out, plan)?;
     print_original(out, &plan.original)?;
     print_programs(out, plan)?;
-    if !plan.cluster.flaws.is_empty() {
-        writeln!(out, "flaws     {}", plan.cluster.flaws.join(", "))?;
+    if !plan.machines().flaws.is_empty() {
+        writeln!(out, "flaws     {}", plan.machines().flaws.join(", "))?;
     }
     writeln!(out)?;
     let phases = &plan.phases;

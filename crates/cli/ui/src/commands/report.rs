@@ -110,7 +110,7 @@ pub(super) fn write_run(
         lanes,
         connections: application::connections(&events, &labels),
         cluster,
-        why: violation.map(|violation| causal_chain(plan.system, &events, violation)).transpose()?,
+        why: violation.map(|violation| causal_chain(plan.system(), &events, violation)).transpose()?,
         ways: figures::way::ways(&plan, &Vec::from_iter(&journeys)),
         journeys: &journeys,
         plan: if hides_passwords { &without_passwords } else { &text },

@@ -187,7 +187,7 @@ fn next_commands(arguments: &Run, path: &Path, case: &Case, done: &FinishedRun) 
         commands.push(("small", format!("shrink {directory}")));
     }
     // A real broker has none of the flaws, so `confirm` cannot reproduce their effects.
-    if plan.has_cluster() && plan.cluster.flaws.is_empty() && !plan.original.is_selected() {
+    if plan.has_cluster() && plan.machines().flaws.is_empty() && !plan.original.is_selected() {
         commands.push(("real", format!("confirm {directory} --simulated")));
     }
     commands

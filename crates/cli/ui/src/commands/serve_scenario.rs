@@ -188,7 +188,7 @@ fn screen(arguments: &Serve, plan: &Plan, outcome: Outcome, data: &DataFolder, a
         result::command(&mut screen, "data", &shell_quote(&data.path.display().to_string()));
     }
     if let Some(trace) = &arguments.trace {
-        let leader_changes = format!("--kind {}", Profile::of(plan.system).leadership_event);
+        let leader_changes = format!("--kind {}", Profile::of(plan.system()).leadership_event);
         let why =
             main_violation(&outcome.record).map_or(leader_changes, |(number, _)| format!("--why violation:{number}"));
         result::command(

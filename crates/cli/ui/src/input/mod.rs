@@ -182,7 +182,7 @@ pub fn plan_of(header: &Header) -> Option<plan::Plan> {
 
 /// The kind of broker that recorded a trace.
 pub fn system_of(header: &Header, events: &[Event]) -> plan::System {
-    plan_of(header).map_or_else(|| state::system_of(events), |plan| plan.system)
+    plan_of(header).map_or_else(|| state::system_of(events), |plan| plan.system())
 }
 
 /// The events of a trace, read one at a time.

@@ -26,7 +26,7 @@ pub fn prepare(plan: &Plan) -> Result<Option<OriginalRecord>, CliError> {
     }
     let (running, ended) = channel::<()>();
     let result = std::thread::scope(|scope| {
-        let product = plan.system.title();
+        let product = plan.system().title();
         scope.spawn(move || {
             if ended.recv_timeout(QUIET_PREPARATION) == Err(RecvTimeoutError::Timeout) {
                 errln!("preparing the original {product}; the first use of a release takes about half a minute");

@@ -53,7 +53,7 @@ impl<F: Fn(&Plan) -> Answer> ScriptedRunner<F> {
         let mut result = HARMLESS.clone();
         result.record.events = self.events;
         result.record.violations.clone_from(&self.violations);
-        for topic in plan.topics.iter().map(|topic| &topic.name) {
+        for topic in plan.topics().iter().map(|topic| &topic.name) {
             let (activity, fates) = (Activity::Produces { acked, failed: 0, lost }, [(Fate::Processed, acked)].into());
             let (service, reader, causes) = (String::new(), String::new(), Vec::new());
             result.services.push(ServiceRow {

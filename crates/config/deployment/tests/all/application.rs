@@ -104,8 +104,8 @@ pub fn command(dockerfile: &str, files: &[&str]) -> Result<String, String> {
 #[test]
 fn a_broker_gets_its_names_and_listeners_as_aliases() {
     let plan = plan(read(&[KAFKA], &[]));
-    assert_eq!(strings(&plan.cluster.aliases), ["events", "kafka", "kafka:29092", "localhost:19092", "kafka:19092"]);
-    assert_eq!((plan.cluster.brokers, plan.cluster.config.integer("offsets.topic.replication.factor")), (1, 1));
+    assert_eq!(strings(&plan.machines().aliases), ["events", "kafka", "kafka:29092", "localhost:19092", "kafka:19092"]);
+    assert_eq!((plan.machines().brokers, plan.machines().config.integer("offsets.topic.replication.factor")), (1, 1));
 }
 
 #[test]
@@ -113,7 +113,7 @@ fn of_two_kinds_of_broker_the_chosen_one_is_simulated_and_the_other_is_a_warning
     let services = [KAFKA, "\n  mq:\n    image: rabbitmq:4"];
     assert_warns(&read(&services, &[]), "--cluster rabbitmq chooses this one");
     let options = Options { cluster: Some("rabbitmq".into()), ..Options::default() };
-    assert_eq!(plan(read_with(&services, &[], &options)).system, System::RabbitMq);
+    assert_eq!(plan(read_with(&services, &[], &options)).system(), System::RabbitMq);
 }
 
 #[test]
@@ -122,7 +122,7 @@ fn two_independent_brokers_share_one_simulated_node_with_a_warning() {
         ["\n  jobs: {image: rabbitmq:4}\n  events: {image: rabbitmq:4, environment: [RABBITMQ_DEFAULT_USER=e]}"];
     assert_warns(&read(&services, &[]), "nothing joins `events` to `jobs`");
     let first = plan(read(&services, &[]));
-    assert_eq!((first.cluster.brokers, strings(&first.cluster.aliases)), (1, strings(&["jobs", "events"])));
+    assert_eq!((first.machines().brokers, strings(&first.machines().aliases)), (1, strings(&["jobs", "events"])));
     let chosen = read_with(&services, &[], &Options { cluster: Some("events".into()), ..Options::default() });
     assert_warns(&chosen, "nothing joins `jobs` to `events`");
     assert!(plan(chosen).expand("{url}", "").starts_with("amqp://e:"));
@@ -136,7 +136,7 @@ fn artemis_gets_a_warning_that_names_the_option_for_activemq_classic() {
         let replaced = read_with(&[&service], &[], &Options { cluster: Some("activemq".into()), ..Options::default() });
         assert_warns(&replaced, "one broker of ActiveMQ with default settings is simulated");
         let plan = plan(replaced);
-        assert_eq!((plan.system, strings(&plan.cluster.aliases)), (System::ActiveMq, strings(&["mq"])));
+        assert_eq!((plan.system(), strings(&plan.machines().aliases)), (System::ActiveMq, strings(&["mq"])));
     }
 }
 
@@ -204,7 +204,7 @@ fn a_compatible_broker_is_simulated_as_kafka_with_a_warning() {
         "\n  panda:\n    image: redpandadata/redpanda\n    command: redpanda start --advertise-kafka-addr panda:29092";
     let application = read(&[service], &[]);
     assert_warns(&application, "one broker of Kafka with default settings");
-    assert_eq!(strings(&plan(application).cluster.aliases), ["panda", "panda:29092"]);
+    assert_eq!(strings(&plan(application).machines().aliases), ["panda", "panda:29092"]);
 }
 
 #[test]
@@ -219,11 +219,11 @@ fn mounted_definitions_become_queues_unless_a_scenario_cannot_have_them() {
     assert!(plan(application).to_toml().contains("x-message-ttl"));
     let policy = r#"{"policies": [{"name": "p", "vhost": "/", "pattern": "^m", "definition": {"max-length": 5}}],"#;
     let with_policy = plan(read(&[service], &[("d.json", &definitions.replacen('{', policy, 1))]));
-    assert_eq!(with_policy.queueing.queues[0].integer("x-max-length"), Some(5));
+    assert_eq!(with_policy.queueing().queues[0].integer("x-max-length"), Some(5));
     assert_eq!(with_policy.declared_topology().queues[0].integer("x-max-length"), None);
     let application = read(&[service], &[("d.json", &definitions.replace("\"topic\"", "\"x-delayed-message\""))]);
     assert_warns(&application, "the declared topics or queues are left out");
-    assert_eq!(plan(application).system, System::RabbitMq);
+    assert_eq!(plan(application).system(), System::RabbitMq);
 }
 
 #[test]
@@ -386,7 +386,7 @@ fn the_name_of_activemq_is_an_alias_without_a_port_so_that_openwire_is_reached()
     let mut application = read(&[broker, worker], &[("Dockerfile", "FROM eclipse-temurin")]);
     application.set_command("worker", "java -jar w.jar").unwrap();
     assert!(!text(&application).contains("OpenWire"), "{}", text(&application));
-    let aliases = plan(application).cluster.aliases;
+    let aliases = plan(application).machines().aliases.clone();
     assert_eq!(aliases.iter().map(|it| (it.host.as_str(), it.port)).collect::<Vec<_>>(), [("activemq", None)]);
 }
 

@@ -127,7 +127,10 @@ fn published_ports_at_the_gateway_and_external_links_become_aliases() {
     assert_warns(&application, "the link to `gone` leads out");
     let plan = plan(application);
     assert_eq!(strings(&plan.servers[0].aliases), ["sql", "localhost:15432", "host.docker.internal:15432"]);
-    assert_eq!(strings(&plan.cluster.aliases), ["bus", "events", "kafka", "kafka:29092", "host.docker.internal:9092"]);
+    assert_eq!(
+        strings(&plan.machines().aliases),
+        ["bus", "events", "kafka", "kafka:29092", "host.docker.internal:9092"]
+    );
 }
 
 #[test]

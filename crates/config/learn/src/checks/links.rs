@@ -75,7 +75,7 @@ impl<'a> Checks<'a> {
     fn amount(&self, stop: &Stop<'_>) -> String {
         let noun = match stop.place.kind {
             PlaceKind::Rows(..) => "row",
-            PlaceKind::Messages => Terms::of(self.plan.system).record,
+            PlaceKind::Messages => Terms::of(self.plan.system()).record,
             PlaceKind::Facts => "time",
         };
         stop.count().map_or_else(|| format!("1 or more {noun}s"), |count| counted(count, noun))

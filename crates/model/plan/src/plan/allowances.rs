@@ -8,7 +8,7 @@ use crate::{AllowanceRule, Plan, Problem, Releases, Signature, System};
 impl Releases {
     /// Whether a broker of the plan behaves like one of these releases.
     pub fn include(self, plan: &Plan) -> bool {
-        self == Releases::All || (plan.system.catalogue().has_releases)(plan, self)
+        self == Releases::All || (plan.system().catalogue().has_releases)(plan, self)
     }
 }
 

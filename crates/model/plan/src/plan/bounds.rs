@@ -124,7 +124,7 @@ impl Bounds<'_> {
     }
 
     fn partitions(&self, topic: &str) -> Option<u32> {
-        self.plan.topics.iter().find(|it| it.name == topic).map(|it| self.plan.max_partitions(it))
+        self.plan.topics().iter().find(|it| it.name == topic).map(|it| self.plan.max_partitions(it))
     }
 
     fn bound(&self, function: &Function, target: &Target) -> Bound {
@@ -137,7 +137,7 @@ impl Bounds<'_> {
     }
 
     fn system_bound(&self, function: &Function, target: &Target) -> Option<Bound> {
-        (self.plan.system.catalogue().bound)(self, function, target)
+        (self.plan.system().catalogue().bound)(self, function, target)
     }
 }
 
@@ -150,7 +150,7 @@ impl Plan {
 
     /// As [`Plan::has_writer`], but a program writes only where the scenario says.
     pub fn has_declared_writer(&self, topic: &str) -> bool {
-        (self.system.catalogue().has_writer)(self, topic)
+        (self.system().catalogue().has_writer)(self, topic)
     }
 
     /// Whether a producer calls this service directly.

@@ -6,7 +6,7 @@ use crate::{Keep, Plan, Selector};
 impl Stream {
     /// Draws a broker by name.
     pub fn broker(&mut self, plan: &Plan) -> Selector {
-        Selector::Node(format!("broker-{}", self.between(1, u64::from(plan.cluster.brokers))))
+        Selector::Node(format!("broker-{}", self.between(1, u64::from(plan.machines().brokers))))
     }
 
     /// Draws one node of a client. The plan must have a client.

@@ -46,7 +46,7 @@ impl Plan {
     /// Names the end of a flow for a reader, as in `POST /orders`, `db.orders` or `topic orders`.
     pub fn describe_end(&self, end: &FlowEnd) -> String {
         let name = match end {
-            FlowEnd::Messages(name) => return format!("{} {name}", Terms::of(self.system).topic),
+            FlowEnd::Messages(name) => return format!("{} {name}", Terms::of(self.system()).topic),
             FlowEnd::Facts(name) => name,
         };
         if let Some(caller) = self.callers.iter().find(|caller| caller.fact == *name) {

@@ -3,6 +3,7 @@
 pub(crate) mod allowances;
 pub(crate) mod bounds;
 pub(crate) mod catalogue;
+mod cluster;
 mod draws;
 pub(crate) mod encoders;
 mod endpoints;
@@ -25,8 +26,7 @@ use crate::diagnostics::location::Location;
 use crate::keys::declare_keys;
 use crate::tables::flow::matching::Aggregate;
 use crate::{
-    Cluster, Consumer, Core, Disk, Expect, Fault, FaultKind, FlowEnd, Network, Note, Phases, Producer, Queueing,
-    Reseed, System, Topic,
+    Cluster, Consumer, Core, Disk, Expect, Fault, FaultKind, FlowEnd, Network, Note, Phases, Producer, Reseed, Topic,
 };
 
 /// The schema version of scenarios and plans that this crate reads.
@@ -46,28 +46,18 @@ declare_keys! {
         pub schedule_seed: u64,
         /// The buggify marks that are switched on; see [`crate::BUGGIFY`].
         pub buggify: Vec<String>,
-        /// The kind of broker.
-        pub system: System,
-        /// The machines and their settings.
-        pub cluster: Cluster = Cluster::blank(),
+        /// The brokers, with their topics or queues; `None` for a run of programs alone.
+        pub cluster: Option<Cluster>,
         /// The original broker that runs in place of the built-in one, if any.
         pub original: crate::Original,
         /// The accounts on the brokers, in file order. With any, programs must log in.
         pub users: Vec<crate::User>,
         /// The entries of `[[secret]]`, each with its value if that is available.
         pub secrets: Vec<crate::Secret>,
-        /// The declared topics, in file order.
-        pub topics: Vec<Topic>,
-        /// The queues, exchanges and bindings of a queue broker, and the options of its clients.
-        pub queueing: Queueing,
-        /// RabbitMQ's further virtual hosts, its policies and the content of its definitions file.
-        pub definitions: crate::tables::rabbitmq::definitions::PlanDefinitions,
         /// The services that write.
         pub producers: Vec<Producer>,
         /// The services that read, including processors.
         pub consumers: Vec<Consumer>,
-        /// The groups that have settings, in file order.
-        pub groups: Vec<crate::Group>,
         /// The programs that are neither producers nor consumers.
         pub services: Vec<crate::Service>,
         /// The HTTP servers that programs can call.
@@ -226,14 +216,9 @@ impl Plan {
         partition_counts.fold(topic.partitions, u32::max)
     }
 
-    /// Whether the run has brokers. Without them it has only programs and stubs, and [`Plan::system`] means nothing.
-    pub fn has_cluster(&self) -> bool {
-        self.cluster.brokers > 0
-    }
-
     /// The slugs of the oracles that judge the run, in the order of the system's catalogue. Every oracle judges a
     /// cluster, so a plan without one has none.
     pub fn oracles(&self) -> Vec<&'static str> {
-        self.expect.oracles_among(if self.has_cluster() { self.system.catalogue().oracles } else { &[] })
+        self.expect.oracles_among(if self.has_cluster() { self.system().catalogue().oracles } else { &[] })
     }
 }

@@ -1,6 +1,6 @@
 //! Lists the nodes of a run: the groups of its cluster, its clients and its stubs.
 
-use crate::{Cluster, Plan};
+use crate::{Machines, Plan};
 
 /// The nodes of a cluster that have one job, such as the brokers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,7 +16,7 @@ pub struct NodeGroup {
 }
 
 impl NodeGroup {
-    pub(crate) fn brokers(cluster: &Cluster) -> NodeGroup {
+    pub(crate) fn brokers(cluster: &Machines) -> NodeGroup {
         NodeGroup { name: "brokers", stem: "broker", count: cluster.brokers, alias: None }
     }
 
@@ -29,8 +29,8 @@ impl NodeGroup {
 impl Plan {
     /// The groups of the cluster's nodes: the brokers, then any metadata nodes or store. None without a cluster.
     pub fn node_groups(&self) -> impl Iterator<Item = NodeGroup> {
-        let groups = if self.has_cluster() { self.system.catalogue().node_groups } else { &[] };
-        groups.iter().map(|group| group(&self.cluster))
+        let groups = if self.has_cluster() { self.system().catalogue().node_groups } else { &[] };
+        groups.iter().map(|group| group(self.machines()))
     }
 
     /// The names of all nodes: brokers, metadata nodes or the store, clients in the scenario's order, then stubs.

@@ -35,15 +35,15 @@ impl Plan {
     }
 
     pub(crate) fn placeholder(&self, name: &str, node: &str) -> Option<String> {
-        let of_system = self.system.catalogue().placeholders.iter().find(|(own, _)| *own == name);
+        let of_system = self.system().catalogue().placeholders.iter().find(|(own, _)| *own == name);
         if let Some((_, value)) = of_system.filter(|_| self.has_cluster()) {
             return Some(value(self));
         }
         if let Some(user) = name.strip_prefix(PASSWORD) {
             return self.password_of(user).map(str::to_owned);
         }
-        let addresses = self.addresses(self.system.client_port()).into_iter();
-        let url = |address: String| (self.system.catalogue().url)(self, &address);
+        let addresses = self.addresses(self.system().client_port()).into_iter();
+        let url = |address: String| (self.system().catalogue().url)(self, &address);
         match name {
             "bootstrap" => Some(addresses.collect::<Vec<_>>().join(",")),
             "url" => addresses.map(url).next()?,
@@ -58,12 +58,12 @@ impl Plan {
 
     /// The `HOST:PORT` at which a program reaches each broker's listener on this plain port.
     pub(crate) fn addresses(&self, port: u16) -> Vec<String> {
-        (1..=self.cluster.brokers).map(|id| format!("broker-{id}:{}", self.offered_port(port))).collect()
+        (1..=self.machines().brokers).map(|id| format!("broker-{id}:{}", self.offered_port(port))).collect()
     }
 
     /// Selects the scheme of the brokers' URLs.
     pub(crate) fn scheme(&self, plain: &'static str, with_tls: &'static str) -> &'static str {
-        if self.cluster.tls { with_tls } else { plain }
+        if self.machines().tls { with_tls } else { plain }
     }
 }
 

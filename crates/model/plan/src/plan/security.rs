@@ -5,7 +5,7 @@ use crate::Plan;
 impl Plan {
     /// Whether the brokers or a stub require TLS.
     pub fn uses_tls(&self) -> bool {
-        self.cluster.tls || self.stubs.iter().any(|stub| stub.tls)
+        self.machines().tls || self.stubs.iter().any(|stub| stub.tls)
     }
 
     /// The brokers' plain port to which a program's connection to `port` leads.
@@ -15,7 +15,7 @@ impl Plan {
 
     /// Whether the brokers would offer TLS at this port with `tls = true`, and do not.
     pub fn lacks_tls_at(&self, port: u16) -> bool {
-        self.has_cluster() && !self.cluster.tls && self.system.catalogue().tls_ports.iter().any(|it| it.1 == port)
+        self.has_cluster() && !self.machines().tls && self.system().catalogue().tls_ports.iter().any(|it| it.1 == port)
     }
 
     /// The port that placeholders name for one of the brokers' plain ports.
@@ -24,13 +24,14 @@ impl Plan {
     }
 
     fn tls_ports(&self) -> impl Iterator<Item = &(u16, u16)> {
-        let ports = if self.cluster.tls { self.system.catalogue().tls_ports } else { &[] };
+        let ports = if self.machines().tls { self.system().catalogue().tls_ports } else { &[] };
         ports.iter()
     }
 
     /// The password of a `[[user]]`, or of a user that RabbitMQ's definitions give one in plain text.
     pub fn password_of(&self, name: &str) -> Option<&str> {
-        let imported = || self.definitions.content.users.iter().find(|user| user["name"] == name)?["password"].as_str();
+        let imported =
+            || self.definitions().content.users.iter().find(|user| user["name"] == name)?["password"].as_str();
         self.users.iter().find(|user| user.name == name).map(|user| user.password.as_str()).or_else(imported)
     }
 }

@@ -5,8 +5,10 @@ use crate::{Burst, Caller, Consumer, Plan, Producer, Program, Server, Service, S
 impl Plan {
     /// Removes a queue and its bindings, so that a program declares them.
     pub fn leave_queue_to_programs(&mut self, name: &str) {
-        self.queueing.queues.retain(|queue| queue.name != name);
-        self.queueing.bindings.retain(|binding| binding.to_exchange || binding.destination != name);
+        if let Some(queueing) = self.queueing_mut() {
+            queueing.queues.retain(|queue| queue.name != name);
+            queueing.bindings.retain(|binding| binding.to_exchange || binding.destination != name);
+        }
         self.undeclared.push(name.to_owned());
         self.undeclared.sort();
     }

@@ -1,12 +1,43 @@
 //! The tables `[cluster]` and `[[cluster.broker]]`.
 
+use super::rabbitmq::definitions::PlanDefinitions;
 use crate::keys::{Custom, declare_keys};
-use crate::{Alias, Config, Duration, Scope};
+use crate::{Alias, Config, Duration, Group, Queueing, Scope, Topic};
+
+/// The brokers of a run, with the topics or queues that the scenario declares on them.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Cluster {
+    /// Apache Kafka.
+    Kafka {
+        /// The table `[cluster]`.
+        machines: Machines,
+        /// The declared topics, in file order.
+        topics: Vec<Topic>,
+        /// The groups that have settings, in file order.
+        groups: Vec<Group>,
+    },
+    /// RabbitMQ.
+    RabbitMq {
+        /// The table `[cluster]`.
+        machines: Machines,
+        /// The queues, exchanges and bindings.
+        queueing: Queueing,
+        /// The further virtual hosts, the policies and the content of the definitions file.
+        definitions: PlanDefinitions,
+    },
+    /// ActiveMQ Classic.
+    ActiveMq {
+        /// The table `[cluster]`.
+        machines: Machines,
+        /// The queues, the topics and their subscriptions.
+        queueing: Queueing,
+    },
+}
 
 declare_keys! {
     /// The machines and their settings.
     #[derive(Clone, Debug, PartialEq)]
-    pub struct Cluster {
+    pub struct Machines {
         /// The number of brokers: `broker-1` to `broker-N`.
         pub brokers: u32,
         /// The number of ensemble members: `zk-1` to `zk-N`; 0 in a KRaft cluster.
@@ -20,7 +51,7 @@ declare_keys! {
         /// Settings of all brokers and ensemble members.
         pub config: Config = Config::new(Scope::Cluster),
         /// The delay before a supervisor restarts a broker that exited; `None` if there is no supervisor.
-        pub restart: Option<Duration> = Some(Cluster::RESTART),
+        pub restart: Option<Duration> = Some(Machines::RESTART),
         /// The host names that lead to the brokers as `localhost` does.
         pub aliases: Vec<Alias>,
         /// Per-broker racks and settings.
@@ -112,7 +143,7 @@ pub struct MetadataNodes {
     pub count: u32,
 }
 
-impl Cluster {
+impl Machines {
     /// The value of `controllers` that selects combined mode.
     pub const COMBINED: &str = "combined";
 
@@ -123,7 +154,7 @@ impl Cluster {
 
     /// Whether brokers behave like this version of Kafka or a later one, by `inter.broker.protocol.version`.
     pub fn is_at_least(&self, major: u32, minor: u32) -> bool {
-        Cluster::has_version(&self.config, major, minor)
+        Machines::has_version(&self.config, major, minor)
     }
 
     /// Whether a broker with these settings behaves like this version of Kafka or a later one.
@@ -141,7 +172,7 @@ impl Cluster {
         }
     }
 
-    /// The default of [`Cluster::restart`].
+    /// The default of [`Machines::restart`].
     pub const RESTART: Duration = Duration::from_secs(2);
 
     /// The settings of broker `id`: the cluster's broker settings, overridden by its own.

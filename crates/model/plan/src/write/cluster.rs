@@ -4,22 +4,22 @@ use crate::keys::{ToToml, Writer};
 use crate::tables::cluster::{broker, keys, machines};
 use crate::tables::{original, security};
 use crate::values::toml::{inline_table, key, quoted};
-use crate::{Cluster, Original, Plan, System};
+use crate::{Machines, Original, Plan, System};
 
 pub(super) fn write(out: &mut Writer, plan: &Plan) {
-    let cluster = &plan.cluster;
+    let cluster = plan.machines();
     out.header("cluster");
     // Left out for the default, so that builds without the key can read the plan.
-    if plan.system != System::default() {
-        out.literal(machines::SYSTEM, quoted(plan.system));
+    if plan.system() != System::default() {
+        out.literal(machines::SYSTEM, quoted(plan.system()));
     }
     out.key(machines::BROKERS, &cluster.brokers);
-    (plan.system.catalogue().write_cluster_keys)(out, plan);
-    out.key(keys::ALIASES, &super::program::alias_texts(&plan.cluster.aliases));
+    (plan.system().catalogue().write_cluster_keys)(out, plan);
+    out.key(keys::ALIASES, &super::program::alias_texts(&plan.machines().aliases));
     out.fields(cluster);
     // Even an empty `flaws` list would change the default Kafka version to 2.6.
     out.key(keys::FLAWS, &cluster.flaws);
-    if cluster.restart != Some(Cluster::RESTART) {
+    if cluster.restart != Some(Machines::RESTART) {
         out.literal(keys::RESTART, super::service::restart(cluster.restart));
     }
     out.config(keys::CONFIG, &cluster.config);

@@ -28,7 +28,7 @@ impl Plan {
 }
 
 pub(crate) fn without_secret_tables(plan: &Plan) -> String {
-    let mut out = Writer::new(&plan.system.catalogue().grammar, "");
+    let mut out = Writer::new(&plan.system().catalogue().grammar, "");
     write_plan(&mut out, plan);
     out.finish()
 }
@@ -56,7 +56,7 @@ fn write_plan(out: &mut Writer, plan: &Plan) {
     if plan.has_cluster() {
         cluster::write(out, plan);
     }
-    (plan.system.catalogue().write_deployment)(out, plan);
+    (plan.system().catalogue().write_deployment)(out, plan);
     for service in &plan.services {
         service::begin(out, "service", &service.name, service.count);
         program::write(out, &service.program);

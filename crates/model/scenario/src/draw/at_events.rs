@@ -22,7 +22,7 @@ impl Drawer<'_> {
         }
         let (event, provocation) = self.draw_event(slot, |_| true, &mut stream)?;
         let nth = stream.between(1, (event.count)(plan));
-        let condition = Condition::events_at_least(plan.system, event.name, slot.at, nth as i64);
+        let condition = Condition::events_at_least(plan.system(), event.name, slot.at, nth as i64);
         let after = if stream.one_in(3) { stream.duration(1, MAX_DELAY_MS) } else { Duration::ZERO };
         let drawn = self.fault(plan, slot.id, kind, Trigger::When { condition, after })?;
         let on_emitter =
@@ -41,7 +41,7 @@ impl Drawer<'_> {
         let can_occur = |event: &&EventForm| {
             is_wanted(event) && self.generator.has_role(event.emitter) && (event.count)(slot.plan) > 0
         };
-        let mut events: Vec<&EventForm> = slot.plan.system.events().filter(can_occur).collect();
+        let mut events: Vec<&EventForm> = slot.plan.system().events().filter(can_occur).collect();
         while !events.is_empty() {
             let event = events.swap_remove(stream.below(events.len() as u64) as usize);
             if let Some(provocation) = self.provoke(slot, event.cause, stream) {

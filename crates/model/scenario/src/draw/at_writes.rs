@@ -46,7 +46,7 @@ impl Drawer<'_> {
         let is_durable = |event: &EventForm| DURABLE_STEPS.split_whitespace().any(|name| name == event.name);
         let (event, provocation) = self.draw_event(slot, is_durable, &mut stream)?;
         let nth = stream.between(1, (event.count)(plan));
-        let condition = Condition::events_at_least(plan.system, event.name, slot.at, nth as i64);
+        let condition = Condition::events_at_least(plan.system(), event.name, slot.at, nth as i64);
         let after = if stream.one_in(3) { Duration::ZERO } else { stream.duration(1, MAX_DELAY_MS) };
         let drawn = self.fault(plan, slot.id, kind.name(), Trigger::When { condition, after })?;
         let mut fault = self.aim(plan, drawn, emitter, event.emitter)?;

@@ -132,7 +132,7 @@ impl Editor<'_> {
             return;
         };
         let Selector::Node(name) = node else { return };
-        let groups = ["brokers", self.plan.cluster.metadata_nodes().group];
+        let groups = ["brokers", self.plan.machines().metadata_nodes().group];
         let group = groups.iter().filter_map(|group| self.plan.group(group)).find(|nodes| nodes.contains(name));
         let others: Vec<String> = group.into_iter().flatten().filter(|other| other != name).collect();
         if !others.is_empty() {
@@ -268,7 +268,7 @@ weights = { crash = 2, partition = 2, power-loss = 2, replace-disk = 2 }
                 match &fault.kind {
                     FaultKind::Partition { .. } => continue,
                     FaultKind::Crash { .. } => {}
-                    FaultKind::PowerLoss { .. } => assert!(plan.cluster.config.gives("log.flush.interval.messages")),
+                    FaultKind::PowerLoss { .. } => assert!(plan.machines().config.gives("log.flush.interval.messages")),
                     FaultKind::ReplaceDisk { node, .. } => replaced.push(node),
                     other => panic!("{other:?} has no weight"),
                 }

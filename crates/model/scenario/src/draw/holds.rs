@@ -79,7 +79,7 @@ impl Drawer<'_> {
         let is_restart = matches!(kind, FaultType::Crash | FaultType::Shutdown) && !stream.one_in(3);
         let lasts_ms = if is_restart { stream.log_uniform(100, REACTION_MS) } else { outlast(timeout_ms, stream) };
         let after = if stream.one_in(2) { Duration::ZERO } else { stream.duration(1, REACTION_MS) };
-        let condition = Condition::events_at_least(plan.system, FRAME_HELD, slot.at, 1);
+        let condition = Condition::events_at_least(plan.system(), FRAME_HELD, slot.at, 1);
         let fault = self.fault(plan, &format!("{}-inner", slot.id), kind.name(), Trigger::When { condition, after })?;
         let mut fault = self.aim(plan, fault, node, role)?;
         fault.kind.set_lasts(Duration::from_millis(lasts_ms));

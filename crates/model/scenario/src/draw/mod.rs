@@ -43,7 +43,7 @@ pub(crate) fn draw_faults(dialect: &dyn Drawing, chaos: &Chaos, plan: &mut Plan)
     }
     // Buggify marks are paths in the built-in brokers and clients.
     if chaos.buggify && plan.has_cluster() && !plan.original.is_selected() {
-        let catalogue = plan.system.catalogue();
+        let catalogue = plan.system().catalogue();
         let mut marks = draw_marks(catalogue, plan.warmup_seed(), &plan.name);
         marks.extend(swarm::draw_marks(chaos, plan));
         marks.retain(|mark| !plan.buggify.contains(mark));

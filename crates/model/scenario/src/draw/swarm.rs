@@ -138,7 +138,7 @@ pub(crate) fn marks_of(catalogue: &Catalogue, family: Option<&str>) -> impl Iter
 /// Draws the buggify marks of the scenario's families, each in half of the seeds that draw its family.
 pub(super) fn draw_marks(chaos: &Chaos, plan: &Plan) -> Vec<String> {
     let families = chaos.swarm.iter().filter(|family| !keeps_defaults(plan.warmup_seed(), &plan.name, family));
-    let marks = families.flat_map(|family| marks_of(plan.system.catalogue(), Some(family)));
+    let marks = families.flat_map(|family| marks_of(plan.system().catalogue(), Some(family)));
     let is_drawn =
         |mark: &&str| Stream::new(plan.warmup_seed(), &format!("chaos/swarm/{}/{mark}", plan.name)).one_in(2);
     marks.filter(is_drawn).map(str::to_owned).collect()

@@ -16,7 +16,7 @@ pub(super) fn scenario_weights(dialect: &dyn Drawing, chaos: &Chaos, plan: &Plan
         true => default_weight(plan, kind, default),
         false => chaos.weights.get(kind).copied().unwrap_or(0),
     };
-    let weights = dialect.weights(plan.system).iter().map(|(kind, default)| (*kind, weight(kind, *default)));
+    let weights = dialect.weights(plan.system()).iter().map(|(kind, default)| (*kind, weight(kind, *default)));
     weights.filter(|(_, weight)| *weight > 0).collect()
 }
 

@@ -15,7 +15,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     for consumer in plan.consumers.iter().filter(|it| !it.topics.is_empty() && !plan.is_called(&it.name)) {
         // A subscription whose selector matches none of its topic's messages has a warning of its own.
         let is_filtered = |queue: &String| {
-            let subscription = plan.queueing.subscriptions.get(queue);
+            let subscription = plan.queueing().subscriptions.get(queue);
             subscription.is_some_and(|it| plan.producers.iter().any(|producer| producer.topic == it.topic))
         };
         let has_other_program = plan.programs().any(|program| program.service != consumer.name);
@@ -46,7 +46,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
 
 /// Warns about an unknown signature in a stored plan. In a scenario, that is an error.
 fn check_allowances(plan: &Plan, warnings: &mut Warnings<'_>) {
-    for problem in plan.expect.allow.iter().filter_map(|entry| check_suffix(plan.system, entry).err()) {
+    for problem in plan.expect.allow.iter().filter_map(|entry| check_suffix(plan.system(), entry).err()) {
         warnings.add(&["expect.allow".into(), "expect".into()], problem);
     }
 }

@@ -45,7 +45,7 @@ pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
         "an original has no buggify marks, and its faults are drawn at fixed times",
     );
     let is_simulated =
-        |name: &&String| find_setting(plan.system, Scope::Cluster, name).is_some_and(|it| it.implemented());
+        |name: &&String| find_setting(plan.system(), Scope::Cluster, name).is_some_and(|it| it.implemented());
     for name in config.keys().filter(is_simulated) {
         let message = format!("`{name}` in `original.config` changes the brokers, but not what the oracles expect");
         warnings.add(&[TABLE.into()], Problem::new(message));

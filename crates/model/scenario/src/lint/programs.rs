@@ -68,7 +68,7 @@ fn unreplaced_placeholder(plan: &Plan, name: &str) -> Option<Problem> {
         // The short names differ by one letter from common variables in scripts, such as `{mode}` and `{uri}`.
         _ => NAMES.into_iter().find(|known| known.len() > 4 && strsim::damerau_levenshtein(known, name) <= 2)?,
     };
-    let with_system = if plan.has_cluster() { format!(" with {}", plan.system.title()) } else { String::new() };
+    let with_system = if plan.has_cluster() { format!(" with {}", plan.system().title()) } else { String::new() };
     let message = format!("`{{{name}}}` is not a placeholder{with_system}, and stays as it is");
     let help = (plan.has_cluster() || meant != "bootstrap").then(|| format!("did you mean `{{{meant}}}`?"));
     Some(Problem { message, help })

@@ -6,7 +6,7 @@ use super::warnings::Warnings;
 
 pub(crate) fn warn(plan: &Plan, warnings: &mut Warnings<'_>) {
     let needs_program = |message: &str| Problem::with_help(message, "give a service a `command`");
-    if !plan.has_programs() && plan.cluster.tls {
+    if !plan.has_programs() && plan.machines().tls {
         warnings.add(&["cluster.tls".into()], needs_program("`tls` has no effect: only programs use TLS"));
     }
     if !plan.has_programs()

@@ -31,9 +31,10 @@ impl Names {
 
 /// Warns of an undeclared name that resembles a declared one.
 pub(crate) fn misspelling(plan: &Plan, name: &str) -> Option<Problem> {
-    let declared = plan.topics.iter().map(|it| it.name.as_str());
-    let declared: Vec<&str> = declared.chain(plan.queueing.queues.iter().map(|it| it.name.as_str())).collect();
+    let declared = plan.topics().iter().map(|it| it.name.as_str());
+    let declared: Vec<&str> = declared.chain(plan.queueing().queues.iter().map(|it| it.name.as_str())).collect();
     let near = nearest(name, &declared).filter(|near| strsim::damerau_levenshtein(near, name) <= 2)?;
-    let message = format!("the scenario has no {} `{name}`, so a program must create it", Terms::of(plan.system).topic);
+    let message =
+        format!("the scenario has no {} `{name}`, so a program must create it", Terms::of(plan.system()).topic);
     Some(Problem::with_help(message, format!("did you mean `{near}`?")))
 }

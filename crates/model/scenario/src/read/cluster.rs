@@ -3,7 +3,7 @@
 use plan::diagnostic::unknown;
 use plan::keys::{Custom, TypedKey};
 use plan::tables::cluster::{keys, machines};
-use plan::{Cluster, Duration, Problem, System, limits};
+use plan::{Duration, Machines, Problem, System, limits};
 
 use super::reader::Reader;
 use crate::help::foreign::Section;
@@ -49,7 +49,7 @@ pub(crate) fn restart(
 }
 
 /// Checks that the broker exists, and has no `[[cluster.broker]]` yet.
-pub(crate) fn check_broker_override(cluster: &Cluster, id: u32) -> Result<(), Problem> {
+pub(crate) fn check_broker_override(cluster: &Machines, id: u32) -> Result<(), Problem> {
     if id == 0 || id > cluster.brokers {
         Err(Problem::new(format!("unknown broker {id}: ids are 1 to {}", cluster.brokers)))
     } else if cluster.overrides.iter().any(|broker| broker.id == id) {
@@ -89,7 +89,7 @@ pub(crate) fn flaws(reader: &mut Reader, table: &mut Table<'_>, has_controllers:
 }
 
 /// Reads `aliases`, and the keys of `[cluster]` that have a field.
-pub(crate) fn aliases_and_fields(reader: &mut Reader, table: &mut Table<'_>, cluster: &mut Cluster) {
+pub(crate) fn aliases_and_fields(reader: &mut Reader, table: &mut Table<'_>, cluster: &mut Machines) {
     cluster.aliases = super::program::endpoints::cluster_aliases(reader, table);
     table.fields(cluster, &mut reader.report);
     if cluster.tls {

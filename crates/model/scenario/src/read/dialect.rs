@@ -1,6 +1,6 @@
 //! Declares the part of the reader that depends on the kind of broker.
 
-use plan::{Cluster, Consumer, Payload, Problem, Producer, Queueing, Selector, Topic};
+use plan::{Cluster, Consumer, Machines, Payload, Problem, Producer, Selector};
 
 use super::reader::Reader;
 use crate::draw::dialect::Drawing;
@@ -27,7 +27,7 @@ pub(crate) trait Reading: Naming + Drawing {
     }
 
     /// Checks that the cluster can recover if settle heals only these machines.
-    fn check_core(&self, reader: &mut Reader, span: Span, cluster: &Cluster, machines: &[String]) {
+    fn check_core(&self, reader: &mut Reader, span: Span, cluster: &Machines, machines: &[String]) {
         super::quorum::check_quorum(reader, span, cluster, machines);
     }
 
@@ -49,9 +49,7 @@ pub(crate) trait Reading: Naming + Drawing {
 
 /// The cluster and the services that use it. Each system reads these sections itself.
 pub(crate) struct Deployment {
-    pub(crate) cluster: Cluster,
-    pub(crate) topics: Vec<Topic>,
-    pub(crate) queueing: Queueing,
+    pub(crate) cluster: Option<Cluster>,
     pub(crate) producers: Vec<Producer>,
     pub(crate) consumers: Vec<Consumer>,
 }

@@ -174,12 +174,9 @@ fn nodes(reader: &mut Reader, table: &mut Table<'_>, document: &Item, is_plan: b
     server::declare(reader, document);
     reader.plan.stubs = stubs::stubs(reader, table);
     reader.plan.services = program::services::services(reader, table);
-    let Deployment { cluster, topics, queueing, producers, consumers } =
-        reader.dialect.deployment(reader, table, is_plan);
-    original::topic_configs(reader, document, &topics);
+    let Deployment { cluster, producers, consumers } = reader.dialect.deployment(reader, table, is_plan);
+    original::topic_configs(reader, document, cluster.as_ref().map_or(&[], plan::Cluster::topics));
     reader.plan.cluster = cluster;
-    reader.plan.topics = topics;
-    reader.plan.queueing = queueing;
     reader.plan.producers = producers;
     reader.plan.consumers = consumers;
     reader.plan.servers = server::servers(reader, table, is_plan);

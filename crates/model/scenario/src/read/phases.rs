@@ -69,7 +69,7 @@ fn live_core(reader: &mut Reader, table: &mut Table<'_>) -> Core {
         return Core::Random;
     }
     let names = table.optional(settle::CORE, &mut reader.report).unwrap_or_default();
-    let cluster = reader.plan.cluster.clone();
+    let cluster = reader.plan.machines().clone();
     reader.dialect.check_core(reader, entry.item.span, &cluster, &names);
     Core::Nodes(names)
 }

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use plan::diagnostic::unknown;
-use plan::{Cluster, MetadataNodes, Problem};
+use plan::{Machines, MetadataNodes, Problem};
 
 use super::reader::Reader;
 use crate::syntax::span::Span;
 
 /// Checks that the machines exist, and have a quorum of those that store the metadata.
-pub(crate) fn check_quorum(reader: &mut Reader, span: Span, cluster: &Cluster, names: &[String]) {
+pub(crate) fn check_quorum(reader: &mut Reader, span: Span, cluster: &Machines, names: &[String]) {
     let machines = |stem: &str, count: u32| (1..=count).map(|id| format!("{stem}-{id}")).collect::<Vec<_>>();
     let metadata_nodes = match cluster.metadata_nodes() {
         // The brokers store the metadata themselves.

@@ -76,7 +76,6 @@ impl Reader {
         let system = help.system();
         self.dialect = reading;
         self.names = Names::new(help, reading);
-        self.plan.system = system;
         self.report.system = system;
         self.report.help = help;
         self.report.examples =

@@ -72,7 +72,7 @@ pub(super) fn check_prerequisites(reader: &Reader, kind: &FaultKind, has_step: b
 
 /// A broker that is added must be known before the run, and nothing may need it at the start.
 fn check_added_broker(reader: &Reader, node: &Selector) -> Result<(), Problem> {
-    let cluster = &reader.plan.cluster;
+    let cluster = reader.plan.machines();
     let is_named = |id: &u32| *node == Selector::Node(format!("broker-{id}"));
     let Some(id) = (1..=cluster.brokers).find(is_named) else {
         let help = "count the new broker in `brokers`, and write for example node = \"broker-4\"";
@@ -82,7 +82,7 @@ fn check_added_broker(reader: &Reader, node: &Selector) -> Result<(), Problem> {
         let help = format!("add a broker whose id is above {}", cluster.controllers);
         return Err(Problem::with_help(format!("broker-{id} is a controller, and the quorum cannot change"), help));
     }
-    for topic in &reader.plan.topics {
+    for topic in reader.plan.topics() {
         if topic.replication == cluster.brokers || topic.assignment.iter().flatten().any(|it| it.contains(&id)) {
             let message = format!("topic `{}` needs broker-{id}, which does not run at the start", topic.name);
             let help = "count the new broker in `brokers`, and leave it out of `replication` and `assignment`";

@@ -30,9 +30,9 @@ impl Volume {
             Payload::Fields(fields) => fields.iter().map(|(name, text)| (name.len() + text.len()) as u128).sum(),
         };
         // A value that is too large is rejected and uses no memory.
-        let topic = plan.topics.iter().find(|topic| topic.name == producer.topic && producer.direct.is_none());
+        let topic = plan.topics().iter().find(|topic| topic.name == producer.topic && producer.direct.is_none());
         let is_refused = topic.is_some_and(|topic| {
-            let max_message_bytes = topic.effective_config(&plan.cluster).integer("max.message.bytes");
+            let max_message_bytes = topic.effective_config(plan.machines()).integer("max.message.bytes");
             i64::try_from(value)
                 .is_ok_and(|value| value > max_message_bytes.min(producer.config.integer("max.request.size")))
         });

@@ -38,7 +38,7 @@ pub(crate) fn of_system(system: System) -> &'static dyn BrokerDialect {
 
 /// The dialect in which the plan is written.
 pub(crate) fn of_plan(plan: &Plan) -> &'static dyn Dialect {
-    if plan.has_cluster() { of_system(plan.system) } else { &NoCluster }
+    if plan.has_cluster() { of_system(plan.system()) } else { &NoCluster }
 }
 
 /// The dialects in which a scenario of this system is read.

@@ -15,7 +15,7 @@ pub fn search_variant(system: System, keeps_cluster: bool) -> String {
 
 /// The variant `search` for a scenario with programs, whose clients have their libraries' timeouts.
 pub fn search_variant_for_programs(plan: &Plan, keeps_cluster: bool) -> String {
-    let outages = plan.system.catalogue().long_outages;
+    let outages = plan.system().catalogue().long_outages;
     let seconds = outages.request.max(outages.session).millis() / 1000 + 110;
     let mut set =
         format!("\"phases.chaos\"      = \"{seconds}s\"        # longer than the usual timeouts of clients\n");
@@ -28,7 +28,7 @@ pub fn search_variant_for_programs(plan: &Plan, keeps_cluster: bool) -> String {
         set += &format!("\"producer.{}.rate\" = \"1/s\"\n", producer.name);
     }
     let chaos = "at_steps  = \"70%\"                   # in this share of the seeds, faults hit the requests of your services\n";
-    render(plan.system, keeps_cluster, &set, chaos)
+    render(plan.system(), keeps_cluster, &set, chaos)
 }
 
 /// `set` and `chaos` are further lines of the two tables.

@@ -53,7 +53,7 @@ fn kinds_without_a_weight_are_never_drawn() {
 #[test]
 fn drawing_power_loss_enables_a_flush_of_every_message() {
     for plan in plans("kinds = \"1\"\nweights = { crash = 1, power-loss = 1 }\ngap = \"1s\"", 40) {
-        let flush = plan.cluster.config.gives("log.flush.interval.messages");
+        let flush = plan.machines().config.gives("log.flush.interval.messages");
         assert_eq!(flush, kinds(&plan).contains("power-loss"), "seed {}", plan.seed);
     }
 }
@@ -100,16 +100,16 @@ fn max_down_is_set_on_every_fault_that_takes_a_machine_down() {
 #[test]
 fn settings_vary_within_their_ranges_and_the_command_line_wins() {
     let vary = "vary = { brokers = \"3..5\", \"cluster.config.replica.lag.time.max.ms\" = \"2s..30s\" }";
-    let drawn: BTreeSet<u32> = plans(vary, 40).iter().map(|plan| plan.cluster.brokers).collect();
+    let drawn: BTreeSet<u32> = plans(vary, 40).iter().map(|plan| plan.machines().brokers).collect();
     assert_eq!(drawn, BTreeSet::from([3, 4, 5]));
     for plan in plans(vary, 40) {
-        let lag = plan.cluster.config.duration("replica.lag.time.max.ms").millis();
+        let lag = plan.machines().config.duration("replica.lag.time.max.ms").millis();
         assert!((2_000..=30_000).contains(&lag), "{lag}");
     }
     let text = format!("{}\n[chaos]\n{vary}\n", template(plan::System::Kafka, "t"));
     let options = odradek_scenario::Options { set: vec!["cluster.brokers=7".into()], ..Default::default() };
     let scenario = Scenario::parse("t.toml", &text, &options).unwrap_or_else(|error| panic!("{error}"));
-    assert!((0..9).all(|seed| scenario.resolve(seed, None).unwrap().cluster.brokers == 7));
+    assert!((0..9).all(|seed| scenario.resolve(seed, None).unwrap().machines().brokers == 7));
 }
 
 #[test]

@@ -25,7 +25,7 @@ fn services_and_aliases_round_trip_on_every_broker_and_without_one() {
         let plan = odradek_scenario::parse_plan("s", &format!("{SERVICES}{cluster}"))
             .unwrap_or_else(|error| panic!("{error}"));
         assert_eq!(odradek_scenario::parse_plan("s", &plan.to_toml()).ok().as_ref(), Some(&plan), "{}", plan.to_toml());
-        assert_eq!(plan.cluster.aliases.len(), usize::from(plan.has_cluster()));
+        assert_eq!(plan.machines().aliases.len(), usize::from(plan.has_cluster()));
         assert_eq!(plan.group("clients").unwrap(), ["web-0", "api-0", "api-1"]);
         assert_eq!(
             plan.expand(&plan.programs().next().unwrap().command.join(" "), "web-0"),

@@ -45,7 +45,7 @@ fn a_producer_without_a_value_sends_100_bytes() {
 
 #[test]
 fn a_version_without_quotes_is_accepted() {
-    let version = |set| resolve(&case("ibp-unquoted"), set).cluster.config.text("inter.broker.protocol.version");
+    let version = |set| resolve(&case("ibp-unquoted"), set).machines().config.text("inter.broker.protocol.version");
     assert_eq!(version(&[]).as_deref(), Some("2.7"));
     assert_eq!(version(&["cluster.config.inter.broker.protocol.version=4.0"]).as_deref(), Some("4.0"));
 }

@@ -272,8 +272,8 @@ fn a_plan_and_its_scenario_have_the_same_control_run() {
         .and_then(|it| it.resolve(it.seed.expect("a plan"), it.schedule_seed))
         .expect("the scenario is valid");
     assert_eq!(scenario.resolve(3, None).expect("a small seed"), plan);
-    assert_eq!(plan.topics[0].config.integer("flush.messages"), 2, "quoted and dotted names are the same setting");
-    assert_eq!(plan.cluster.rack(2), Some("c"));
+    assert_eq!(plan.topics()[0].config.integer("flush.messages"), 2, "quoted and dotted names are the same setting");
+    assert_eq!(plan.machines().rack(2), Some("c"));
 }
 
 /// Passes `text` to every parser, to check that none panics.

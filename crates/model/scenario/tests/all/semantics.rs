@@ -127,7 +127,7 @@ fn each_spelling_of_a_cleanup_policy_and_a_flush_interval_of_zero_are_accepted()
             topic = [{{ name = 't', config = {{ cleanup.policy = '{policy}', flush.ms = 0 }} }}]"
         );
         scenario::Scenario::parse("a.toml", &text, &Default::default())
-            .map(|it| it.resolve(1, None).unwrap().topics[0].config.clone())
+            .map(|it| it.resolve(1, None).unwrap().topics()[0].config.clone())
     };
     for policy in ["delete,compact", "compact, delete", "delete,compact,delete"] {
         let config = config(policy).unwrap();
@@ -165,12 +165,12 @@ fn settings_fall_back_from_topic_to_broker_and_from_broker_to_cluster() {
         )
         .replace("[[topic]]", "[[cluster.broker]]\nid = 2\nconfig = { log.retention.ms = \"2h\" }\n[[topic]]")
     });
-    let topic = plan.topics[0].effective_config(&plan.cluster);
+    let topic = plan.topics()[0].effective_config(plan.machines());
     assert_eq!(topic.duration("retention.ms"), Duration::from_secs(3600));
     assert_eq!(topic.integer("min.insync.replicas"), 2, "the topic's own comes first");
-    assert_eq!(plan.cluster.broker_config(1).duration("log.retention.ms"), Duration::from_secs(3600));
-    assert_eq!(plan.cluster.broker_config(2).duration("log.retention.ms"), Duration::from_secs(7200));
-    let given: Vec<String> = plan.cluster.broker_config(2).given().map(|(name, _)| name.to_string()).collect();
+    assert_eq!(plan.machines().broker_config(1).duration("log.retention.ms"), Duration::from_secs(3600));
+    assert_eq!(plan.machines().broker_config(2).duration("log.retention.ms"), Duration::from_secs(7200));
+    let given: Vec<String> = plan.machines().broker_config(2).given().map(|(name, _)| name.to_string()).collect();
     assert!(!given.contains(&"tickTime".to_string()), "a broker has no settings of the ensemble: {given:?}");
 }
 
@@ -419,8 +419,7 @@ fn a_plan_without_brokers_has_no_node_groups_no_oracles_and_no_cluster_table() {
     assert_eq!(plan.node_groups().map(|group| group.name).collect::<Vec<_>>(), ["brokers", "controllers"]);
     assert_eq!(plan.nodes(), ["broker-1", "broker-2", "broker-3", "shop-0"]);
 
-    plan.cluster.brokers = 0;
-    plan.topics.clear();
+    plan.cluster = None;
     plan.producers[0].topic.clear();
     assert_eq!(plan.node_groups().count(), 0);
     assert_eq!(plan.nodes(), ["shop-0"]);

@@ -76,7 +76,7 @@ fn every_shipped_scenario_is_named_after_its_file_and_has_no_warnings() {
         let stem = Path::new(&file).file_stem().expect("it has a name").to_string_lossy();
         // A scenario that has a namesake for Kafka begins with its system, so that their runs have different folders.
         let is_search = file.contains("/search/");
-        let prefix = if is_search { "search" } else { plan.system.name() };
+        let prefix = if is_search { "search" } else { plan.system().name() };
         assert!(plan.name == stem || plan.name == format!("{prefix}-{stem}"), "{file}: {}", plan.name);
         // A scenario with variants is only run as one of them.
         if scenario.variants.is_empty() {
@@ -108,11 +108,11 @@ fn every_hazard_and_flaw_has_a_control_run_that_expects_no_violation() {
     for (file, text) in shipped_scenarios() {
         let flawed = runnable(&file, &text, &Options::default()).resolve(1, None).expect("1 is a seed");
         let control = runnable(&file, &text, &without_flaws).resolve(1, None).expect("1 is a seed");
-        assert!(control.cluster.flaws.is_empty() && control.expect.violation.is_empty(), "{file}");
+        assert!(control.machines().flaws.is_empty() && control.expect.violation.is_empty(), "{file}");
         if !flawed.expect.violation.is_empty() {
             let setup = |plan: &Plan| {
                 let clients = (plan.producers.clone(), plan.consumers.clone());
-                (plan.cluster.clone(), plan.topics.clone(), clients, plan.faults.clone())
+                (plan.machines().clone(), plan.topics().to_vec(), clients, plan.faults.clone())
             };
             assert_ne!(setup(&flawed), setup(&control), "{file}: the control is another run");
         }

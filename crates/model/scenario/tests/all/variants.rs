@@ -47,8 +47,8 @@ fn errors(text: &str, variant: Option<&str>, set: &[&str]) -> Vec<String> {
 #[test]
 fn a_variants_tables_are_merged_by_key_and_by_name_and_new_elements_come_last() {
     let [kafka, rabbitmq] = ["kafka", "rabbitmq"].map(|variant| plan(FILE, Some(variant), &[]));
-    assert_eq!((kafka.system, kafka.cluster.brokers, kafka.producers.len()), (System::Kafka, 3, 1));
-    assert_eq!((rabbitmq.system, rabbitmq.cluster.brokers, rabbitmq.topics.len()), (System::RabbitMq, 3, 0));
+    assert_eq!((kafka.system(), kafka.machines().brokers, kafka.producers.len()), (System::Kafka, 3, 1));
+    assert_eq!((rabbitmq.system(), rabbitmq.machines().brokers, rabbitmq.topics().len()), (System::RabbitMq, 3, 0));
     assert_eq!(rabbitmq.clients().collect::<Vec<_>>(), [("shop", 1), ("late", 1)]);
     assert_eq!(rabbitmq.producers[0].rate, kafka.producers[0].rate);
     let targets = [&kafka, &rabbitmq].map(|plan| plan.faults[0].kind.selectors().0.to_string());
@@ -108,5 +108,5 @@ fn a_second_default_and_a_default_from_the_command_line_are_errors() {
 fn drawn_settings_reach_the_tables_of_a_variant() {
     let chaos = "topic = [{ name = \"mail\" }]\nchaos = { vary = { \"topic.mail.partitions\" = \"4..4\" } }";
     let text = FILE.replace("topic = [{ name = \"mail\" }]", chaos);
-    assert_eq!(plan(&text, Some("kafka"), &[]).topics[0].partitions, 4);
+    assert_eq!(plan(&text, Some("kafka"), &[]).topics()[0].partitions, 4);
 }

@@ -32,8 +32,8 @@ impl Installation {
             let name = &plan.name;
             return Err(ConfirmError::Mismatch(format!("{name} has no cluster, and cannot run on {}", self.title())));
         }
-        if plan.system != self.system() {
-            let (name, planned) = (&plan.name, plan.system.title());
+        if plan.system() != self.system() {
+            let (name, planned) = (&plan.name, plan.system().title());
             return Err(ConfirmError::Mismatch(format!("{name} is for {planned}, and cannot run on {}", self.title())));
         }
         self.release().check(plan)

@@ -14,7 +14,7 @@ use crate::system::System;
 
 /// The implementation for the plan's kind of broker.
 pub fn system_of(plan: &Plan) -> &'static dyn System {
-    implementation(plan.system)
+    implementation(plan.system())
 }
 
 /// The implementation for a kind of broker.

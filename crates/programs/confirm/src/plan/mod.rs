@@ -84,11 +84,11 @@ pub(crate) fn may_select(plan: &Plan, selector: &Selector, group: &str) -> bool 
 
 /// The flaws and buggify marks of a plan, which exist only in the built-in brokers.
 pub(crate) fn built_in_only(plan: &Plan) -> Vec<Obstacle> {
-    let product = plan.system.title();
+    let product = plan.system().title();
     let flaw = |flaw: &String| {
         Obstacle::new(format!("flaw {flaw}"), format!("real {product} cannot be given it: add --without-flaws"))
     };
-    let mut obstacles: Vec<Obstacle> = plan.cluster.flaws.iter().map(flaw).collect();
+    let mut obstacles: Vec<Obstacle> = plan.machines().flaws.iter().map(flaw).collect();
     if !plan.buggify.is_empty() {
         let what = format!("buggify {}", plan.buggify.join(", "));
         obstacles.push(Obstacle::new(what, format!("real {product} cannot be made to take rare paths")));

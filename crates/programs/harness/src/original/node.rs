@@ -141,7 +141,7 @@ impl OriginalNode {
 
     /// Starts the node after the cluster's `restart` delay, unless it has had another process by then.
     fn restart_later(&self, run: &RunContext, exited: EventId) {
-        let Some(delay) = run.plan.cluster.restart else { return };
+        let Some(delay) = run.plan.machines().restart else { return };
         let (task_run, name, observed) = (run.clone(), self.name, self.observed.borrow().clone());
         run.world.spawn(async move {
             // The process must have ended before the restart.

@@ -80,11 +80,8 @@ fn only_inputs(plan: &Plan, server: &Server) -> Server {
 
 /// A plan in which the server is the only node that programs can reach.
 fn alone(plan: &Plan, server: Server) -> Plan {
-    let (producers, consumers, services, stubs, callers) = Default::default();
-    let servers = vec![server];
-    let mut plan = Plan { servers, producers, consumers, services, stubs, callers, ..plan.clone() };
-    (plan.cluster.brokers, plan.cluster.aliases, plan.original) = Default::default();
-    plan
+    let (cluster, original, producers, consumers, services, stubs, callers) = Default::default();
+    Plan { cluster, original, servers: vec![server], producers, consumers, services, stubs, callers, ..plan.clone() }
 }
 
 /// Writes the initial data to `data`, and returns the paths that were used.

@@ -44,7 +44,7 @@ pub fn compile_command(class_path: &str, folder: &Path) -> Command {
 
 /// The settings that the scenario gives a broker, as the program's arguments.
 pub fn settings(plan: &Plan, id: u32) -> Vec<String> {
-    plan.cluster.broker_settings(id).iter().map(|(key, value)| format!("{key}={value}")).collect()
+    plan.machines().broker_settings(id).iter().map(|(key, value)| format!("{key}={value}")).collect()
 }
 
 /// A release with all that its processes need.

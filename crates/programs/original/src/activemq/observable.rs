@@ -11,7 +11,7 @@ pub(super) const STORE_MARKS: [&str; 1] = ["lock-lost"];
 /// The reason why a condition cannot be evaluated on real ActiveMQ whose store shows these marks, if any.
 pub fn unsupported_reason(plan: &Plan, condition: &Condition, store_marks: &[&str]) -> Option<String> {
     let of_subscription = condition.comparisons().into_iter().find(|comparison| {
-        let is_subscription = |name: &String| plan.queueing.subscriptions.contains_key(name);
+        let is_subscription = |name: &String| plan.queueing().subscriptions.contains_key(name);
         comparison.function.name == "depth" && matches!(&comparison.target, Target::Name(name) if is_subscription(name))
     });
     match of_subscription {

@@ -21,8 +21,8 @@ impl Observer {
     /// An observer that has seen no broker.
     pub fn new(plan: &Plan) -> Observer {
         Observer {
-            brokers: BrokerList::new(1..=plan.cluster.brokers as i32),
-            queues: plan.queueing.queues.clone(),
+            brokers: BrokerList::new(1..=plan.machines().brokers as i32),
+            queues: plan.queueing().queues.clone(),
             records_depth: needs_depth(plan),
             previous: Map::new(),
         }

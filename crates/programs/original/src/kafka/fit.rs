@@ -29,7 +29,7 @@ pub fn check(plan: &Plan, kafka: &Kafka) -> Result<(), String> {
     }
     let needs = [
         (true, OLDEST, "Odradek"),
-        (plan.cluster.controllers > 0, OLDEST_KRAFT, "a cluster with controllers"),
+        (plan.machines().controllers > 0, OLDEST_KRAFT, "a cluster with controllers"),
         (plan.consumers.iter().any(|it| it.uses_consumer_protocol()), (4, 0), "the consumer protocol"),
         (plan.has_share_groups(), (4, 1), "a share group"),
     ];
@@ -43,12 +43,12 @@ pub fn check(plan: &Plan, kafka: &Kafka) -> Result<(), String> {
 
 /// Refuses the settings that the release would ignore.
 fn check_settings(plan: &Plan, kafka: &Kafka) -> Result<(), String> {
-    let (title, release, is_kraft) = (kafka.title(), parse_version(&kafka.version), plan.cluster.controllers > 0);
+    let (title, release, is_kraft) = (kafka.title(), parse_version(&kafka.version), plan.machines().controllers > 0);
     for (broker, version) in unsupported_versions(plan, kafka) {
         let is_default = is_kraft && version == DEFAULT_KRAFT_VERSION && version == planned_version(plan, 1);
         // A plan has 3.6 for all versions from 3.1.
         let is_own = version == "3.6" && ((3, 1)..(3, 6)).contains(&release);
-        if !is_default && !is_own && plan.cluster.broker_config(broker).gives(VERSION) {
+        if !is_default && !is_own && plan.machines().broker_config(broker).gives(VERSION) {
             let help = format!("leave out `{VERSION}`, or use another release");
             return Err(format!("{title} cannot run broker-{broker} as version {version}\nhelp: {help}"));
         }

@@ -32,7 +32,7 @@ pub enum Role {
 impl Role {
     /// All machines of a plan, in the order in which they start.
     pub fn all(plan: &Plan) -> Vec<Role> {
-        let cluster = &plan.cluster;
+        let cluster = plan.machines();
         let controllers = if cluster.combined { 0 } else { cluster.controllers };
         let metadata_nodes =
             (1..=cluster.zookeepers).map(Role::ZooKeeper).chain((1..=controllers).map(Role::Controller));
@@ -81,27 +81,27 @@ pub(super) fn entries(plan: &Plan, kafka: &Kafka, role: Role, folder: &Path, por
     };
     let mut set = |name: &str, value: String| entries.insert(name.to_owned(), value);
     let data = folder.join("data");
-    let directories = (1..=plan.cluster.log_dirs()).map(|count| match count {
+    let directories = (1..=plan.machines().log_dirs()).map(|count| match count {
         1 => data.display().to_string(),
         count => format!("{}-{count}", data.display()),
     });
     set("log.dirs", directories.collect::<Vec<_>>().join(","));
     let host = role.name();
-    if plan.cluster.controllers == 0 {
-        let members = (1..=plan.cluster.zookeepers).map(|id| format!("zk-{id}:{ZOOKEEPER_PORT}"));
+    if plan.machines().controllers == 0 {
+        let members = (1..=plan.machines().zookeepers).map(|id| format!("zk-{id}:{ZOOKEEPER_PORT}"));
         set("zookeeper.connect", members.collect::<Vec<_>>().join(","));
         set("listeners", format!("PLAINTEXT://{host}:{port}"));
         return entries;
     }
-    let quorum = plan.cluster.metadata_nodes();
-    let id_offset = if plan.cluster.combined { 0 } else { CONTROLLER_ID_OFFSET };
+    let quorum = plan.machines().metadata_nodes();
+    let id_offset = if plan.machines().combined { 0 } else { CONTROLLER_ID_OFFSET };
     let voters = (1..=quorum.count).map(|id| format!("{}@{}-{id}:{CONTROLLER_PORT}", id_offset + id, quorum.stem));
     set("controller.quorum.voters", voters.collect::<Vec<_>>().join(","));
     set("controller.listener.names", "CONTROLLER".to_owned());
     set("listener.security.protocol.map", "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT".to_owned());
     let (broker, controller) = (format!("PLAINTEXT://{host}:{port}"), format!("CONTROLLER://{host}:{CONTROLLER_PORT}"));
     let (roles, listeners) = match role {
-        Role::Broker(id) if plan.cluster.combined && id <= quorum.count => {
+        Role::Broker(id) if plan.machines().combined && id <= quorum.count => {
             ("broker,controller", format!("{broker},{controller}"))
         }
         Role::Broker(_) => ("broker", broker),
@@ -114,11 +114,11 @@ pub(super) fn entries(plan: &Plan, kafka: &Kafka, role: Role, folder: &Path, por
 
 /// The scenario's settings for `broker`, plus those that every Kafka process needs. `id` is the process's node id.
 fn settings(plan: &Plan, kafka: &Kafka, broker: u32, id: u32) -> BTreeMap<String, String> {
-    let mut entries = kafka_harness::settings(&plan.cluster.broker_config(broker));
+    let mut entries = kafka_harness::settings(&plan.machines().broker_config(broker));
     entries.remove(VERSION);
     entries.remove(version::ELR);
     entries.extend(version::protocol_version(plan, kafka, broker).map(|version| (VERSION.to_owned(), version)));
-    for topic in plan.topics.iter().filter(|topic| topic.is_internal()) {
+    for topic in plan.topics().iter().filter(|topic| topic.is_internal()) {
         let prefix = match topic.name.as_str() {
             OFFSETS_TOPIC => "offsets.topic",
             SHARE_STATE_TOPIC => "share.coordinator.state.topic",
@@ -126,15 +126,15 @@ fn settings(plan: &Plan, kafka: &Kafka, broker: u32, id: u32) -> BTreeMap<String
         };
         entries.insert(format!("{prefix}.num.partitions"), topic.partitions.to_string());
     }
-    if let Some(rack) = plan.cluster.rack(broker) {
+    if let Some(rack) = plan.machines().rack(broker) {
         entries.insert("broker.rack".to_owned(), rack.to_owned());
     }
-    entries.insert(if plan.cluster.controllers == 0 { "broker.id" } else { "node.id" }.to_owned(), id.to_string());
+    entries.insert(if plan.machines().controllers == 0 { "broker.id" } else { "node.id" }.to_owned(), id.to_string());
     entries
 }
 
 fn zookeeper_properties(plan: &Plan, folder: &Path) -> BTreeMap<String, String> {
-    let config = &plan.cluster.config;
+    let config = &plan.machines().config;
     let mut entries: BTreeMap<String, String> =
         ["tickTime", "initLimit", "syncLimit"].map(|name| (name.to_owned(), config.integer(name).to_string())).into();
     for name in ["minSessionTimeout", "maxSessionTimeout", "snapCount"].into_iter().filter(|name| config.gives(name)) {
@@ -145,8 +145,9 @@ fn zookeeper_properties(plan: &Plan, folder: &Path) -> BTreeMap<String, String> 
     // In KiB. By default 64 MiB are preallocated, which the imitation of a power loss would have to copy.
     entries.insert("preAllocSize".to_owned(), "64".to_owned());
     entries.insert("admin.enableServer".to_owned(), "false".to_owned());
-    if plan.cluster.zookeepers > 1 {
-        entries.extend((1..=plan.cluster.zookeepers).map(|id| (format!("server.{id}"), format!("zk-{id}:2888:3888"))));
+    if plan.machines().zookeepers > 1 {
+        entries
+            .extend((1..=plan.machines().zookeepers).map(|id| (format!("server.{id}"), format!("zk-{id}:2888:3888"))));
     }
     entries
 }

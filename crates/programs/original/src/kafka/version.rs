@@ -21,7 +21,7 @@ pub fn parse_version(version: &str) -> (u32, u32) {
 
 /// The version that the plan's broker behaves like.
 pub fn planned_version(plan: &Plan, broker: u32) -> String {
-    plan.cluster.broker_config(broker).text(VERSION).unwrap_or_default()
+    plan.machines().broker_config(broker).text(VERSION).unwrap_or_default()
 }
 
 /// The version of the plan's broker, if this Kafka can run as that version.
@@ -29,13 +29,13 @@ pub fn supported_version(plan: &Plan, kafka: &Kafka, broker: u32) -> Option<Stri
     let version = planned_version(plan, broker);
     // A KRaft cluster has one metadata version.
     let fits_kraft = parse_version(&version) >= OLDEST_KRAFT && version == planned_version(plan, 1);
-    (parse_version(&version) <= parse_version(&kafka.version) && (plan.cluster.controllers == 0 || fits_kraft))
+    (parse_version(&version) <= parse_version(&kafka.version) && (plan.machines().controllers == 0 || fits_kraft))
         .then_some(version)
 }
 
 /// A broker's `inter.broker.protocol.version`. KRaft has [`format_options`] instead.
 pub fn protocol_version(plan: &Plan, kafka: &Kafka, broker: u32) -> Option<String> {
-    supported_version(plan, kafka, broker).filter(|_| plan.cluster.controllers == 0)
+    supported_version(plan, kafka, broker).filter(|_| plan.machines().controllers == 0)
 }
 
 /// The options of `kafka-storage format` that give a KRaft cluster the metadata version and the features of the plan.
@@ -51,26 +51,26 @@ pub fn format_options(plan: &Plan, kafka: &Kafka) -> Vec<String> {
 
 /// The level of [`ELR`], if the plan sets one. Otherwise the version decides, in the simulation as in Kafka.
 pub fn elr_level(plan: &Plan) -> Option<String> {
-    kafka_harness::settings(&plan.cluster.broker_config(1)).remove(ELR).filter(|_| plan.cluster.controllers > 0)
+    kafka_harness::settings(&plan.machines().broker_config(1)).remove(ELR).filter(|_| plan.machines().controllers > 0)
 }
 
 /// The brokers that this release cannot run as the plan's version, each with that version.
 pub fn unsupported_versions(plan: &Plan, kafka: &Kafka) -> Vec<(u32, String)> {
-    let brokers = (1..=plan.cluster.brokers).filter(|broker| supported_version(plan, kafka, *broker).is_none());
+    let brokers = (1..=plan.machines().brokers).filter(|broker| supported_version(plan, kafka, *broker).is_none());
     brokers.map(|broker| (broker, planned_version(plan, broker))).collect()
 }
 
 /// A setting of the plan that this release no longer has.
 pub fn removed_setting(plan: &Plan, kafka: &Kafka) -> Option<&'static str> {
     let acks = "offsets.commit.required.acks";
-    let is_set = (1..=plan.cluster.brokers).any(|broker| plan.cluster.broker_config(broker).integer(acks) != -1);
+    let is_set = (1..=plan.machines().brokers).any(|broker| plan.machines().broker_config(broker).integer(acks) != -1);
     (is_set && kafka.major() >= 4).then_some(acks)
 }
 
 /// The reason and the remedy, if the plan uses ZooKeeper and this release cannot.
 pub fn missing_zookeeper_mode(plan: &Plan, kafka: &Kafka) -> Option<(String, &'static str)> {
     let reason = format!("{} has no ZooKeeper mode, but this cluster uses ZooKeeper", kafka.title());
-    (plan.cluster.controllers == 0 && kafka.major() >= 4)
+    (plan.machines().controllers == 0 && kafka.major() >= 4)
         .then_some((reason, "add --set cluster.controllers=3, or use Kafka 3"))
 }
 

@@ -19,9 +19,9 @@ const ADVANCED: [(&str, &str, &str); 5] = [
 pub fn rabbitmq_conf(plan: &Plan, id: u32, is_applied: fn(&str) -> bool) -> String {
     // The clients log in as `guest` from another address.
     let mut lines = vec!["loopback_users = none".to_owned(), "log.console.use_colors = off".to_owned()];
-    let peers = (1..=plan.cluster.brokers).filter(|_| plan.cluster.brokers > 1);
+    let peers = (1..=plan.machines().brokers).filter(|_| plan.machines().brokers > 1);
     lines.extend(peers.map(|peer| format!("cluster_formation.classic_config.nodes.{peer} = rabbit@broker-{peer}")));
-    let settings = plan.cluster.broker_settings(id).into_iter();
+    let settings = plan.machines().broker_settings(id).into_iter();
     let settings =
         settings.filter(|(name, _)| is_applied(name) && ADVANCED.iter().all(|(advanced, ..)| advanced != name));
     lines.extend(settings.map(|(name, value)| format!("{name} = {value}")));
@@ -30,7 +30,7 @@ pub fn rabbitmq_conf(plan: &Plan, id: u32, is_applied: fn(&str) -> bool) -> Stri
 
 /// The `advanced.config` of broker `id`.
 pub fn advanced_config(plan: &Plan, id: u32) -> String {
-    let settings = plan.cluster.broker_settings(id);
+    let settings = plan.machines().broker_settings(id);
     let section = |application: &str| {
         let entries = ADVANCED.iter().filter(|(_, it, _)| *it == application).filter_map(|(setting, _, key)| {
             settings.iter().find(|(name, _)| name == setting).map(|(_, value)| format!("{{{key}, {value}}}"))

@@ -8,14 +8,14 @@ pub const FILE: &str = "definitions.json";
 
 /// The file's content; `None` if the formed cluster has all that the plan needs.
 pub fn content(plan: &Plan) -> Option<String> {
-    if plan.definitions.is_empty() && plan.users.is_empty() {
+    if plan.definitions().is_empty() && plan.users.is_empty() {
         return None;
     }
-    let mut definitions = plan.definitions.for_brokers();
-    let [default_user, _, default_vhost] = plan.cluster.amqp_login();
+    let mut definitions = plan.definitions().for_brokers();
+    let [default_user, _, default_vhost] = plan.machines().amqp_login();
     let vhosts: Vec<String> = definitions.vhosts.iter().map(|it| it.name.clone()).chain([default_vhost]).collect();
     // As on the built-in brokers, the scenario's users replace the file's, and have every permission.
-    for (name, password) in plan.cluster.amqp_users(&plan.users) {
+    for (name, password) in plan.machines().amqp_users(&plan.users) {
         definitions.users.retain(|user| user["name"] != name);
         definitions.users.push(json!({ "name": name, "password": password, "tags": ["administrator"] }));
         definitions.permissions.retain(|permission| permission["user"] != name);
@@ -28,7 +28,7 @@ pub fn content(plan: &Plan) -> Option<String> {
     }
     let mut document = definitions.to_json();
     // Without a version, RabbitMQ takes a hash without `hashing_algorithm` for MD5.
-    document["rabbit_version"] = format!("{}.0", plan.queueing.version).into();
+    document["rabbit_version"] = format!("{}.0", plan.queueing().version).into();
     Some(document.to_string())
 }
 
@@ -37,7 +37,7 @@ pub fn content(plan: &Plan) -> Option<String> {
 /// # Errors
 /// The reason, and a line with `help:`.
 pub fn check(plan: &Plan) -> Result<(), String> {
-    let content = &plan.definitions.content;
+    let content = &plan.definitions().content;
     for policy in content.policies.iter().chain(&content.operator_policies) {
         let is_missing = |(_, plugin): &(&str, &str)| plan.original.plugins.iter().all(|it| it != plugin);
         if let Some((key, plugin)) = policy.plugin_keys().find(is_missing) {

@@ -24,7 +24,7 @@ pub fn check(plan: &Plan, releases: &[RabbitMq]) -> Result<(), String> {
     if let Some(old) = releases.iter().find(|it| parse_version(&it.version) < OLDEST) {
         return Err(format!("{} is too old\nhelp: use RabbitMQ {}.{} or later", old.title(), OLDEST.0, OLDEST.1));
     }
-    let (first, planned) = (&releases[0], &plan.queueing.version);
+    let (first, planned) = (&releases[0], &plan.queueing().version);
     let ((major, _), (planned_major, _)) = (parse_version(&first.version), parse_version(planned));
     if major != planned_major {
         let version = if major == 3 { "3.10" } else { "4.2" };
@@ -34,7 +34,7 @@ pub fn check(plan: &Plan, releases: &[RabbitMq]) -> Result<(), String> {
             first.version
         ));
     }
-    if plan.cluster.brokers as usize > BrokerList::CAPACITY {
+    if plan.machines().brokers as usize > BrokerList::CAPACITY {
         let limit = BrokerList::CAPACITY;
         return Err(format!("the original RabbitMQ runs with at most {limit} brokers\nhelp: lower cluster.brokers"));
     }
@@ -45,7 +45,7 @@ pub fn check(plan: &Plan, releases: &[RabbitMq]) -> Result<(), String> {
 
 /// A value in `rabbitmq.conf` ends at a line break, and at the `#` of a comment.
 fn check_values(plan: &Plan) -> Result<(), String> {
-    let simulated = (1..=plan.cluster.brokers).flat_map(|id| plan.cluster.broker_settings(id));
+    let simulated = (1..=plan.machines().brokers).flat_map(|id| plan.machines().broker_settings(id));
     let mut settings = simulated.map(|(name, value)| (name.to_string(), value)).chain(plan.original.config.clone());
     match settings.find(|(_, value)| value.contains(|it: char| it == '#' || it.is_control())) {
         Some((name, _)) => {
@@ -60,7 +60,7 @@ fn check_memory(plan: &Plan) -> Result<(), String> {
     let help = format!(
         "leave it out, or set a limit for all memory of a node in `original.config`, with {STRATEGY} = \"erlang\""
     );
-    let mut settings = (1..=plan.cluster.brokers).flat_map(|id| plan.cluster.broker_settings(id));
+    let mut settings = (1..=plan.machines().brokers).flat_map(|id| plan.machines().broker_settings(id));
     if let Some((name, _)) = settings.find(|(name, _)| name.starts_with(WATERMARK)) {
         let reason = "it limits the messages of a built-in node, and an original one counts all its memory";
         return Err(format!("{name} cannot be applied to the original RabbitMQ: {reason}\nhelp: {help}"));

@@ -31,8 +31,8 @@ impl Observer {
     /// An observer of the plan's queues, their leaders and their Raft members.
     pub fn new(plan: &Plan) -> Observer {
         Observer {
-            queueing: plan.queueing.clone(),
-            brokers: plan.cluster.brokers,
+            queueing: plan.queueing().clone(),
+            brokers: plan.machines().brokers,
             needs_depth: needs_depth(plan),
             is_detailed: false,
             previous: Map::new(),

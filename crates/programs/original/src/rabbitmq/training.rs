@@ -55,9 +55,9 @@ pub fn modules(release: &Runnable, train: Train<'_>) -> Result<CachedFolder, Str
 /// # Errors
 /// If a node does not run with the plan's settings, or does not join.
 pub fn formed_cluster(plan: &Plan, release: &Runnable, train: Train<'_>) -> Result<Map<Name, Files>, String> {
-    let mut forming = plan_of(include_str!("cluster.toml"), release, plan.cluster.brokers);
-    for (name, value) in plan.cluster.config.given().filter(|(name, _)| SEEDED_SETTINGS.contains(name)) {
-        forming.cluster.config.set(name, value.clone());
+    let mut forming = plan_of(include_str!("cluster.toml"), release, plan.machines().brokers);
+    for (name, value) in plan.machines().config.given().filter(|(name, _)| SEEDED_SETTINGS.contains(name)) {
+        forming.machines_mut().expect("the scenario has a cluster").config.set(name, value.clone());
     }
     forming.original.config = plan.original.config.clone();
     let training = Training { plan: forming, script: mirror_policy(plan) };
@@ -71,7 +71,7 @@ pub fn formed_cluster(plan: &Plan, release: &Runnable, train: Train<'_>) -> Resu
         written.map_err(|error| format!("cannot write to {}: {error}", folder.display()))
     })?;
     let read = |node: Name| Ok((node, read_files(&folder.path().join(node.as_str()), DATA)?));
-    let disks: io::Result<_> = (1..=plan.cluster.brokers as i32).map(broker_name).map(read).collect();
+    let disks: io::Result<_> = (1..=plan.machines().brokers as i32).map(broker_name).map(read).collect();
     disks.map_err(|error| format!("cannot read {}: {error}\nhelp: remove that folder", folder.path().display()))
 }
 
@@ -199,7 +199,7 @@ impl Original for Collector {
             Ok((node, files))
         };
         *self.result.lock().expect("only this thread has the lock") = match self.cluster.is_whole() {
-            true => (1..=run.plan.cluster.brokers as i32).map(broker_name).map(read).collect(),
+            true => (1..=run.plan.machines().brokers as i32).map(broker_name).map(read).collect(),
             false => Err("the nodes did not join each other".into()),
         };
     }

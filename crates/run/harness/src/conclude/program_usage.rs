@@ -35,8 +35,10 @@ pub(super) fn usages<'a>(plan: &'a Plan, cluster: Option<&dyn Topology>, summary
             |names: fn(&judge::ProgramRow) -> &Set<Name>| nodes().flat_map(names).map(|name| name.as_str()).collect();
         let writes = summary.clients.iter().filter(|row| service_of(row.client) == service && row.records.acked > 0);
         // A program names its subscriptions to ActiveMQ's topics itself.
-        let inputs =
-            consumer.into_iter().flat_map(|it| &it.topics).filter(|it| !plan.queueing.subscriptions.contains_key(*it));
+        let inputs = consumer
+            .into_iter()
+            .flat_map(|it| &it.topics)
+            .filter(|it| !plan.queueing().subscriptions.contains_key(*it));
         let output = match producer {
             Some(producer) => cluster.named_destination(producer),
             None => consumer.and_then(|it| Some(it.output.as_ref()?.to.as_str())),
@@ -63,7 +65,7 @@ fn list<'a>(names: impl IntoIterator<Item = &'a &'a str>) -> String {
 impl Usage<'_> {
     /// The reason why the run says nothing about the program, if it does not.
     fn idleness(&self, plan: &Plan) -> Option<String> {
-        let Terms { record, acknowledged, .. } = Terms::of(plan.system);
+        let Terms { record, acknowledged, .. } = Terms::of(plan.system());
         if plan.service(self.service).is_some() {
             return None;
         }

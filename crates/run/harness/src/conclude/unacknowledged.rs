@@ -38,6 +38,6 @@ impl Metrics for UnacknowledgedWrites<'_> {
     }
 
     fn partitions(&self, topic: &str) -> Option<u32> {
-        self.plan.topics.iter().find(|it| it.name == topic).map(|it| it.partitions)
+        self.plan.topics().iter().find(|it| it.name == topic).map(|it| it.partitions)
     }
 }

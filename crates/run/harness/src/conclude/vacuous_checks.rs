@@ -44,7 +44,7 @@ pub(crate) fn find(
     let mut found: Vec<_> = callers.map(|(name, reason)| Vacuity::of(CheckKind::Caller, name, &reason)).collect();
     found.extend(faults(plan, recording));
     if cluster.is_some() && summary.total.acked == 0 && !plan.producers.is_empty() {
-        let Terms { record, acknowledged, .. } = Terms::of(plan.system);
+        let Terms { record, acknowledged, .. } = Terms::of(plan.system());
         found.push(Vacuity {
             reason: format!("no {record} was {acknowledged}"),
             ..Vacuity::of(CheckKind::Run, format!("{record}s"), &format!("none was {acknowledged}"))

@@ -11,7 +11,7 @@ use super::{Abort, Recording, Subject, program_usage, record_fates};
 pub(crate) fn error(plan: &Plan, subject: Subject<'_>, recording: &Recording) -> Option<String> {
     match (&recording.setup_error, &recording.abort) {
         (Some(error), _) => {
-            let (topic, error) = (Terms::of(plan.system).topic, subject.reporter.explain_setup_error(plan, error));
+            let (topic, error) = (Terms::of(plan.system()).topic, subject.reporter.explain_setup_error(plan, error));
             Some(format!("the {topic}s could not be created: {error}"))
         }
         (None, Some(Abort::Error(message))) => Some(message.clone()),

@@ -35,7 +35,7 @@ pub type NewObserver = Rc<dyn Fn(&RunContext, &Host) -> Box<dyn Observer>>;
 impl Listener {
     /// A port of all brokers behind a load balancer, whose frames are not observed.
     pub fn of_brokers(plan: &Plan, port: u16, framing: Framing) -> Listener {
-        let nodes = (1..=plan.cluster.brokers as i32).map(broker_name).collect();
+        let nodes = (1..=plan.machines().brokers as i32).map(broker_name).collect();
         Listener { nodes, port, framing, is_balanced: true, observer: None, steps: None, required_address: None }
     }
 }

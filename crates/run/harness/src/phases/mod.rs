@@ -84,7 +84,7 @@ fn new_oracles(plan: &Plan, components: &Components, context: Context) -> Box<dy
     let Some(cluster) = components.cluster() else { return Box::new(NoCluster(context)) };
     let mut oracles = cluster.new_judge(context, &plan.oracles());
     // Allowances and named causes cover only the anomalies that the plan's release has.
-    for rule in plan.system.allowance_rules().iter().filter(|rule| !rule.releases.include(plan)) {
+    for rule in plan.system().allowance_rules().iter().filter(|rule| !rule.releases.include(plan)) {
         oracles.withdraw_allowance(rule.slug);
     }
     oracles.add_timing_of(plan);

@@ -17,7 +17,7 @@ pub struct Harms<'a> {
 
 impl Harms<'_> {
     fn terms(self) -> Terms {
-        Terms::of(self.plan.system)
+        Terms::of(self.plan.system())
     }
 
     /// The worst harm of any kind.

@@ -55,11 +55,13 @@ fn describe_copies(plan: &Plan, story: &Story, violation: &ViolationRecord) -> S
         _ => false,
     };
     let had_single_isr = story.chapters.iter().flat_map(|chapter| &chapter.lines).any(|line| is_alone(&line.statement));
-    match plan.topics.iter().find(|topic| place_of(violation) == Some(&topic.name)) {
+    match plan.topics().iter().find(|topic| place_of(violation) == Some(&topic.name)) {
         Some(topic) if topic.replication == 1 => {
             format!("{} has replication = 1, so one broker had the records", topic.name)
         }
-        Some(topic) if had_single_isr && topic.effective_config(&plan.cluster).integer("min.insync.replicas") == 1 => {
+        Some(topic)
+            if had_single_isr && topic.effective_config(plan.machines()).integer("min.insync.replicas") == 1 =>
+        {
             "With min.insync.replicas=1, a leader acknowledged records while it was alone in the ISR".to_owned()
         }
         _ => "The in-sync replicas had the records".to_owned(),

@@ -177,7 +177,7 @@ fn known_anomaly(plan: &Plan, violation: &ViolationRecord) -> Option<&'static st
         ["duplicate/", "liveness/"].iter().any(|oracle| slug.starts_with(oracle)) && covers_signature(slug, signature)
     };
     let is_named_by_end = |slug: &str| signature.rsplit('/').next() == Some(slug);
-    let mut rules = plan.system.allowance_rules().iter();
+    let mut rules = plan.system().allowance_rules().iter();
     let rule = rules.find(|rule| {
         if rule.effects.is_empty() { is_named_by_beginning(rule.slug) } else { is_named_by_end(rule.slug) }
     })?;
@@ -186,7 +186,7 @@ fn known_anomaly(plan: &Plan, violation: &ViolationRecord) -> Option<&'static st
 
 /// Names the historical bugs that the scenario has switched on.
 fn describe_flaws(plan: &Plan) -> Option<String> {
-    match plan.cluster.flaws.as_slice() {
+    match plan.machines().flaws.as_slice() {
         [] => None,
         [only] => Some(format!("The flaw {only} is switched on.")),
         several => Some(format!("The flaws {} are switched on.", several.join(", "))),

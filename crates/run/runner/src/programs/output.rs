@@ -131,7 +131,7 @@ pub fn last_lines(plan: &Plan, record: &RunRecord, log: &ProgramLog) -> Vec<Stri
     lines.retain(|line| until.is_none_or(|until| line.at <= until) && node.is_none_or(|node| line.node == *node));
     // The log of a server or of an original broker would displace the lines of the services.
     let of_cluster =
-        ["brokers", plan.cluster.metadata_nodes().group].map(|it| plan.group(it).unwrap_or_default()).concat();
+        ["brokers", plan.machines().metadata_nodes().group].map(|it| plan.group(it).unwrap_or_default()).concat();
     lines.retain(|line| node.is_some() || (plan.server(&line.node).is_none() && !of_cluster.contains(&line.node)));
     let count = if is_crash { repeated_ending(&lines).unwrap_or(LAST_LINES_OF_CRASH) } else { LAST_LINES };
     let first = lines.len().saturating_sub(count);

@@ -54,7 +54,7 @@ fn key(plan: &Plan, number: u64) -> u32 {
 fn kind(plan: &Plan, step: Step, sequence: u64) -> EventKind {
     let (queue, partition, message) = (Name::new("mail"), Partition::new("mail", 0), sequence + 100);
     let (producer, key, text) = (Name::new("shop-0"), key(plan, sequence), Text(None));
-    match (step, plan.system != plan::System::Kafka) {
+    match (step, plan.system() != plan::System::Kafka) {
         (Send, false) => EventKind::RecordSent { partition, sequence, key, text },
         (Send, true) => EventKind::MessagePublished {
             message,
@@ -81,7 +81,7 @@ fn measure(steps: &[(u64, Step, u64)], fates: &[(Fate, u64)]) -> Measures {
         let mut meter = Meter::new(&plan);
         for &(second, step, number) in steps {
             let node = Name::new(&if let Process(index) = step { format!("mailer-{index}") } else { "shop-0".into() });
-            if matches!(step, FindAtEnd) && plan.system == plan::System::Kafka {
+            if matches!(step, FindAtEnd) && plan.system() == plan::System::Kafka {
                 let records = vec![(0, node, number)];
                 meter.observe_reads(&[FreshRead { partition: Partition::new("mail", 0), records, error: None }]);
             } else {
@@ -91,8 +91,8 @@ fn measure(steps: &[(u64, Step, u64)], fates: &[(Fate, u64)]) -> Measures {
         }
         let row = FateRow {
             topic: Name::new("mail"),
-            reader: Name::new(if plan.system != plan::System::Kafka { "mailer" } else { "mailers" }),
-            is_group: plan.system == plan::System::Kafka,
+            reader: Name::new(if plan.system() != plan::System::Kafka { "mailer" } else { "mailers" }),
+            is_group: plan.system() == plan::System::Kafka,
             acked: fates.iter().map(|(_, count)| count).sum(),
             counts: fates.iter().copied().collect(),
             causes: Vec::new(),

@@ -101,7 +101,7 @@ fn a_broker_that_exits_on_a_disk_error_is_restarted_while_the_fault_lasts() {
 #[test]
 fn a_refused_declaration_is_an_error_with_the_brokers_text_and_no_violation() {
     let mut plan = plan(r#"queue = [{ name = "mail" }]"#);
-    plan.queueing.queues[0].durable = false;
+    plan.queueing_mut().unwrap().queues[0].durable = false;
     let record = run(&plan).record;
     assert_eq!((record.verdict, record.violations.len()), (Verdict::Error, 0));
     assert!(

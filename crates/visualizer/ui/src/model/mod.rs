@@ -171,7 +171,7 @@ impl Model {
 
     pub(crate) fn empty(header: Header) -> Model {
         let plan = scenario::parse_plan("plan.toml", &header.plan).ok();
-        let system = plan.as_ref().map(|plan| plan.system).unwrap_or_default();
+        let system = plan.as_ref().map(|plan| plan.system()).unwrap_or_default();
         let state = plan.as_ref().map(Support::of(system).indexing.initial_state).unwrap_or_default();
         Model {
             outline: Outline::new(plan.as_ref()),

@@ -109,7 +109,7 @@ impl Outline {
     pub fn new(plan: Option<&Plan>) -> Outline {
         let mut outline = Outline::default();
         if let Some(plan) = plan {
-            Support::of(plan.system).indexing.stores.iter().for_each(|store| outline.add_store(Name::new(store)));
+            Support::of(plan.system()).indexing.stores.iter().for_each(|store| outline.add_store(Name::new(store)));
             plan.nodes().iter().for_each(|node| outline.add_node(Name::new(node)));
         }
         outline

@@ -211,7 +211,7 @@ fn show_programs(ui: &mut Ui, plan: &Plan) {
         ui.label(RichText::new(format!("{command}, in {}", program.dir)).monospace());
     }
     for release in plan.original.releases() {
-        ui.label(RichText::new(format!("the original {} {release}", plan.system.title())).monospace());
+        ui.label(RichText::new(format!("the original {} {release}", plan.system().title())).monospace());
     }
     for plugin in plan.original.plugins.iter().filter(|_| plan.original.is_selected()) {
         ui.label(RichText::new(format!("its plugin {plugin}")).monospace());

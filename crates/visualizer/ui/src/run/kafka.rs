@@ -15,7 +15,7 @@ pub(crate) const FAULT_EXAMPLES: FaultExamples = FaultExamples {
 
 /// The selected partition if a topic of the user has it, or else the first partition of the first such topic.
 fn partition(plan: &Plan, selected: Option<Partition>) -> Option<CountedPartition> {
-    let topics = || plan.topics.iter().filter(|topic| !topic.name.starts_with("__"));
+    let topics = || plan.topics().iter().filter(|topic| !topic.name.starts_with("__"));
     let selected = selected.and_then(|it| {
         let topic = topics().find(|topic| topic.name == it.topic.as_str())?;
         (it.index < topic.partitions as i32).then_some((it, topic.partitions))

@@ -51,11 +51,12 @@ impl Targets {
     /// Takes the names from the selection where the plan has them, and otherwise from the plan.
     pub fn of(plan: Option<&Plan>, node: Option<Name>, partition: Option<Partition>) -> Targets {
         let Some(plan) = plan else { return Targets::new(node, partition) };
-        let examples = &Support::of(plan.system).fault_examples;
+        let examples = &Support::of(plan.system()).fault_examples;
         let chosen = (examples.partition)(plan, partition);
         let partition = chosen.map(|(partition, _)| partition);
         let leader = (examples.leader)(partition);
-        let is_queue_leader = |node: &str| plan.queueing.queues.iter().any(|it| node == format!("leader({})", it.name));
+        let is_queue_leader =
+            |node: &str| plan.queueing().queues.iter().any(|it| node == format!("leader({})", it.name));
         let node = node.map(|node| node.to_string()).filter(|it| plan.nodes().contains(it) || is_queue_leader(it));
         let server = node.clone().filter(|node| !is_client(plan, node) && plan.stub(node).is_none()).unwrap_or(leader);
         let selected_client = node.clone().filter(|node| is_client(plan, node));
@@ -68,7 +69,7 @@ impl Targets {
             consumer: consumer.map(|consumer| consumer.name.clone()).unwrap_or_default(),
             partition: partition.map(|partition| partition.to_string()).unwrap_or_default(),
             api: examples.api,
-            brokers: plan.cluster.brokers,
+            brokers: plan.machines().brokers,
             partitions: chosen.map_or(1, |(_, count)| count),
             node: node.unwrap_or_else(|| server.clone()),
             server,
@@ -126,7 +127,7 @@ impl Targets {
 /// The kinds that have a template. Those of applications need a step or a source of inputs, which cannot be selected. A broker can be
 /// added only if the plan leaves it out at the start.
 pub(crate) fn offered_faults(plan: Option<&Plan>) -> Vec<FaultType> {
-    let mut kinds = plan.map_or(FaultType::ALL.to_vec(), |plan| plan.system.catalogue().faults().collect());
+    let mut kinds = plan.map_or(FaultType::ALL.to_vec(), |plan| plan.system().catalogue().faults().collect());
     kinds.retain(|kind| kind.group() != FaultGroup::Application && *kind != FaultType::AddBroker);
     kinds
 }

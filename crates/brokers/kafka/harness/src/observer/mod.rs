@@ -70,7 +70,7 @@ impl Observer for KafkaObserver {
 
     fn intercept_sent(&mut self, connection: u32, broker: Name, frame: &Bytes) -> Option<Bytes> {
         let (faults, link) = (&self.run.state.request_faults, (self.host.name(), broker));
-        let Plan { topics, cluster, .. } = &*self.run.plan;
+        let (topics, cluster) = (self.run.plan.topics(), self.run.plan.machines());
         let min_insync = |name: &str| match topics.iter().find(|it| it.name == name) {
             Some(topic) => topic.effective_config(cluster).integer("min.insync.replicas"),
             // A program has created the topic, with any setting.

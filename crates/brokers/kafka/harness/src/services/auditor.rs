@@ -58,7 +58,7 @@ pub async fn final_read(run: &RunContext, judge: &Judge, audit: &Audit, cause: E
 
 /// The partitions to read, in order. `count` returns a topic's current partition count.
 fn partitions_to_audit(plan: &Plan, count: impl Fn(&Topic) -> u32) -> Vec<Partition> {
-    let topics = plan.topics.iter().filter(|topic| !topic.is_internal());
+    let topics = plan.topics().iter().filter(|topic| !topic.is_internal());
     let partitions = |topic| (0..count(topic) as i32).map(move |index| Partition::new(&topic.name, index));
     topics.flat_map(partitions).collect()
 }
@@ -79,7 +79,7 @@ fn add_unplanned(partitions: &mut Vec<Partition>, plan: &Plan, state: &ClusterSt
 
 /// An upper bound of the audit's duration, even if nothing can be read.
 fn audit_timeout(plan: &Plan) -> Duration {
-    let partitions: u32 = plan.topics.iter().map(|topic| plan.max_partitions(topic)).sum();
+    let partitions: u32 = plan.topics().iter().map(|topic| plan.max_partitions(topic)).sum();
     let reads = if plan.keeps_contents() { 2 * partitions } else { partitions };
     READ_TIMEOUT * ((reads + 1) * sources(plan, bootstrap(plan)).len() as u32 + 1)
 }

@@ -35,12 +35,12 @@ pub const KAFKA_PORT: u16 = 9092;
 
 /// The current addresses of all brokers, for the operators and the auditor.
 fn addresses(plan: &Plan, state: &RunState) -> Vec<Address> {
-    (1..=plan.cluster.brokers).map(|id| state.address_at(trace::broker_name(id as i32), KAFKA_PORT)).collect()
+    (1..=plan.machines().brokers).map(|id| state.address_at(trace::broker_name(id as i32), KAFKA_PORT)).collect()
 }
 
 /// The services' `bootstrap.servers`: the brokers' original addresses.
 pub fn bootstrap(plan: &plan::Plan) -> Vec<Address> {
-    (1..=plan.cluster.brokers).map(|id| Address::new(&format!("broker-{id}"), KAFKA_PORT)).collect()
+    (1..=plan.machines().brokers).map(|id| Address::new(&format!("broker-{id}"), KAFKA_PORT)).collect()
 }
 
 /// The `bootstrap.servers` of a built-in service.
@@ -67,6 +67,6 @@ fn client_settings(config: &Config) -> BTreeMap<String, String> {
 
 /// The broker and client flaws that the plan enables.
 pub fn flaws(plan: &Plan) -> Flaws {
-    Flaws::parse(plan.cluster.flaws.iter().map(String::as_str))
+    Flaws::parse(plan.machines().flaws.iter().map(String::as_str))
         .unwrap_or_else(|error| panic!("unknown flaw in a validated scenario: {error}"))
 }

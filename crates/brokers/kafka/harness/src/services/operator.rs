@@ -23,7 +23,7 @@ pub async fn operate(host: Host, plan: &Plan, fault_index: usize, state: SharedS
     let Some(task) = state.admin_tasks.borrow().get(&fault_index).cloned() else { return };
     let admin = Admin::new(host.clone(), super::addresses(plan, &state), ClientConfig::default());
     let kind = &plan.faults[fault_index].kind;
-    let topic = plan.topics.iter().find(|it| Some(it.name.as_str()) == kind.operated_topic());
+    let topic = plan.topics().iter().find(|it| Some(it.name.as_str()) == kind.operated_topic());
     match (kind, topic) {
         (FaultKind::CreateTopic { .. }, Some(topic)) => {
             create_until_described(&host, &admin, task.cause, new_topic(plan, topic), &task).await;

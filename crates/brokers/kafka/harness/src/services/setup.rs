@@ -19,14 +19,14 @@ pub(super) const RETRY_BACKOFF: Duration = Duration::from_millis(250);
 /// Creates the topics and configures the groups, retrying while the cluster starts up.
 pub async fn create_topics(host: Host, plan: &Plan, state: SharedState) {
     let admin = Admin::new(host.clone(), bootstrap(plan), ClientConfig::default());
-    let initial = plan.topics.iter().filter(|topic| !plan.is_created_by_a_fault(&topic.name));
+    let initial = plan.topics().iter().filter(|topic| !plan.is_created_by_a_fault(&topic.name));
     let topics: Vec<NewTopic> = initial.map(|topic| new_topic(plan, topic)).collect();
     let on_error = |error| *state.setup_error.borrow_mut() = Some(error);
     let mut ready = EventId::ROOT;
     for chunk in split_into_requests(topics) {
         ready = create(&host, &admin, EventId::ROOT, &chunk, on_error).await;
     }
-    for group in &plan.groups {
+    for group in plan.groups() {
         let (name, configs) = (Name::new(&group.name), settings(&group.config));
         ready = retry(&host, on_error, || admin.configure_group(ready, name, &configs, REQUEST_TIMEOUT)).await;
     }

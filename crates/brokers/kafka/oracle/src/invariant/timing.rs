@@ -37,7 +37,7 @@ impl Timing {
     pub fn of(plan: &Plan, context: &Context) -> Timing {
         let trips = plan.network.latency.p99.nanos().saturating_mul(2);
         let round = trips.saturating_add(plan.disk.sync.p99.nanos()).saturating_add(MIN_ROUND);
-        let brokers = (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id));
+        let brokers = (1..=plan.machines().brokers).map(|id| plan.machines().broker_config(id));
         let waiting = brokers.filter(|config| config.integer("replica.fetch.min.bytes") > 1);
         let fetch_wait = waiting.map(|config| sum(&config, &["replica.fetch.wait.max.ms"])).max().unwrap_or(0);
         let replica_round = round.saturating_add(fetch_wait);

@@ -49,7 +49,7 @@ struct StoredCopy {
 impl FromClients {
     pub fn new(plan: &Plan) -> FromClients {
         FromClients {
-            queueing: plan.queueing.clone(),
+            queueing: plan.queueing().clone(),
             consumers: plan.consumers.clone(),
             attempts: BTreeMap::new(),
             messages: BTreeMap::new(),

@@ -66,7 +66,7 @@ impl QueueHistory {
         let from_clients = plan.original.is_selected().then(|| FromClients::new(plan));
         let mut ends = flows::ends(plan);
         // An original reports no queue, so a program's copies are found only in the declared ones.
-        ends.extend(plan.queueing.queues.iter().filter(|_| plan.has_programs()).map(|it| Name::new(&it.name)));
+        ends.extend(plan.queueing().queues.iter().filter(|_| plan.has_programs()).map(|it| Name::new(&it.name)));
         QueueHistory { ends, has_all: plan.has_programs(), from_clients, ..QueueHistory::default() }
     }
 
@@ -228,7 +228,7 @@ impl QueueHistory {
     fn state_of(&self, sources: &Sources<'_>, queue: Name, message: &MessageHistory, entry: &Entry) -> MessageState {
         let remaining = self.remaining.get(&queue).copied();
         let is_present = if self.drains.contains_key(&queue) { message.is_drained } else { remaining.is_some() };
-        let declared = sources.plan.queueing.queue(queue.as_str());
+        let declared = sources.plan.queueing().queue(queue.as_str());
         let has_exit = declared.is_some_and(|it| it.text("x-dead-letter-exchange").is_some())
             || sources.contents.queues_with_dead_letters.borrow().contains(&queue);
         let has_reader = self.unsubscribed.contains_key(&queue) || self.subscriptions.iter().any(|it| it.1 == queue);

@@ -75,7 +75,7 @@ impl TestRun {
 
     fn open(&mut self, broker: &str, messages: &[u64]) -> &mut TestRun {
         let (queue, queue_type, members) = (self.queue, QueueType::Shared, BrokerList::new([1, 2]));
-        let durable = self.plan.queueing.queue(queue.as_str()).expect("the plan has the queue").durable;
+        let durable = self.plan.queueing().queue(queue.as_str()).expect("the plan has the queue").durable;
         self.emit(broker, K::QueueDeclared { queue, queue_type, durable, members, index: 0 });
         self.emit(broker, K::QueueRecovered { queue, entries: messages.iter().map(|it| (*it, *it)).collect() });
         self.emit(broker, K::QueueLeaderStarted { queue, term: 0 })

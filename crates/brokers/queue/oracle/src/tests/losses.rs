@@ -143,7 +143,7 @@ fn a_loss_without_confirms_fails_the_run_unless_it_is_allowed() {
 fn a_loss_in_a_mirrored_queue_tells_a_split_brain_from_a_promotion() {
     for (is_split, signature) in [(true, "lost-write/split-brain"), (false, "lost-write/mirror-promoted")] {
         let mut run = TestRun::with(CLASSIC, "", "");
-        run.plan.queueing.queues[1].queue_type = plan::QueueType::Mirrored;
+        run.plan.queueing_mut().unwrap().queues[1].queue_type = plan::QueueType::Mirrored;
         run.context = Context::for_queues(&run.plan, Visibility::All);
         run.store(0).crash(if is_split { "broker-3" } else { "broker-1" });
         run.emit("broker-2", K::QueueLeaderStarted { queue: run.queue, term: 0 }).drain(&[]).assert_fires(signature);

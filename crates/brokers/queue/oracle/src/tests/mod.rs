@@ -86,7 +86,7 @@ impl TestRun {
         for node in ["broker-1", "broker-2", "broker-3", "shop-0", "mailer-0"] {
             run.emit(node, K::NodeStarted { incarnation: 0 });
         }
-        for (spec, index) in run.plan.queueing.queues.clone().iter().zip(1..) {
+        for (spec, index) in run.plan.queueing().queues.clone().iter().zip(1..) {
             let (queue_type, members, term) = match spec.queue_type {
                 plan::QueueType::Quorum => (QueueType::Quorum, BrokerList::new([1, 2, 3]), 1),
                 _ => (QueueType::Classic, BrokerList::new([1]), 0),
@@ -107,7 +107,7 @@ impl TestRun {
     }
 
     fn use_version_3(&mut self) -> &mut TestRun {
-        self.plan.queueing.version = "3.10".into();
+        self.plan.queueing_mut().unwrap().version = "3.10".into();
         self.context = Context::for_queues(&self.plan, Visibility::All);
         self
     }
@@ -242,7 +242,7 @@ impl TestRun {
         for (queue, message) in found {
             self.emit("auditor", K::MessageDrained { queue: Name::new(queue), message: *message });
         }
-        for spec in self.plan.queueing.queues.clone() {
+        for spec in self.plan.queueing().queues.clone() {
             let outcome = if spec.name == "mail" { of_mail } else { DrainOutcome::Complete };
             self.emit("auditor", K::QueueDrained { queue: Name::new(&spec.name), outcome });
         }

@@ -63,7 +63,7 @@ impl Qualifier {
 
 impl Decoder for Qualifier {
     fn configure(&mut self, plan: &Plan) {
-        [_, _, self.default_vhost] = plan.cluster.amqp_login();
+        [_, _, self.default_vhost] = plan.machines().amqp_login();
     }
 
     fn on_sent(&mut self, frame: &Bytes, out: &mut Vec<Observation>) {

@@ -5,7 +5,7 @@ use plan::{Config, Plan};
 /// Appends the responsible settings to the name of one of Kafka's errors. `producer` and `topic` are the configurations involved, if
 /// known.
 pub fn explain_error(error: &str, plan: &Plan, producer: Option<&Config>, topic: Option<&Config>) -> String {
-    let broker = plan.cluster.broker_config(1);
+    let broker = plan.machines().broker_config(1);
     let duration_setting = |config: Option<&Config>, name: &str| {
         config.map_or(name.to_owned(), |it| format!("{name}={}", it.duration(name)))
     };

@@ -33,7 +33,7 @@ impl Router {
 
     /// A router with the plan's topology and the headers of its producers.
     pub fn of(plan: &Plan) -> Router {
-        let mut router = Router { seed: plan.warmup_seed(), ..Router::new(plan.queueing.clone()) };
+        let mut router = Router { seed: plan.warmup_seed(), ..Router::new(plan.queueing().clone()) };
         router.producers = plan.producers.iter().map(|it| Producer { input: None, ..it.clone() }).collect();
         router.consumers.clone_from(&plan.consumers);
         let has_headers = |producer: &&Producer| producer.publisher.as_ref().is_some_and(|it| !it.headers.is_empty());

@@ -5,7 +5,8 @@ use std::io::{self, Write};
 use plan::{Plan, Subscription};
 
 /// Prints one line for each queue and topic, and for each destination of a topic.
-pub(super) fn print_topology(out: &mut dyn Write, Plan { queueing, .. }: &Plan) -> io::Result<()> {
+pub(super) fn print_topology(out: &mut dyn Write, plan: &Plan) -> io::Result<()> {
+    let queueing = plan.queueing();
     for queue in queueing.queues.iter().filter(|queue| !queueing.subscriptions.contains_key(&queue.name)) {
         writeln!(out, "queue     {}", queue.name)?;
     }

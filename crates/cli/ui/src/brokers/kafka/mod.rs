@@ -31,8 +31,8 @@ pub static PROFILE: Profile = Profile {
     configure_served: serve::configure,
     installation_option: |arguments| arguments.kafka.clone(),
     find_installation,
-    modelled_release: |plan| match plan.cluster.controllers {
-        0 if plan.cluster.is_at_least(3, 7) => "3.9.1",
+    modelled_release: |plan| match plan.machines().controllers {
+        0 if plan.machines().is_at_least(3, 7) => "3.9.1",
         0 => "3.6.1",
         _ => "4.3.2",
     },

@@ -6,8 +6,8 @@ use plan::Plan;
 
 /// Prints one line for each topic.
 pub(super) fn print_topology(out: &mut dyn Write, plan: &Plan) -> io::Result<()> {
-    for topic in &plan.topics {
-        let min = topic.effective_config(&plan.cluster).integer("min.insync.replicas");
+    for topic in plan.topics() {
+        let min = topic.effective_config(plan.machines()).integer("min.insync.replicas");
         writeln!(
             out,
             "topic     {}: {} partitions, replication {}, min.insync.replicas {min}",

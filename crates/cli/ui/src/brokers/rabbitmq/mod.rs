@@ -35,7 +35,7 @@ pub static PROFILE: Profile = Profile {
     configure_served: serve::configure,
     installation_option: |arguments| arguments.rabbitmq.clone(),
     find_installation,
-    modelled_release: |plan| if plan.queueing.is_rabbitmq_3() { "3.10.8" } else { "4.2.5" },
+    modelled_release: |plan| if plan.queueing().is_rabbitmq_3() { "3.10.8" } else { "4.2.5" },
 };
 
 fn find_installation(arguments: &Confirm, plan: &Plan) -> FoundInstallation {

@@ -5,13 +5,14 @@ use std::io::{self, Write};
 use plan::{Binding, Plan, Queue};
 
 /// Prints one line for each queue, exchange and binding.
-pub(super) fn print_topology(out: &mut dyn Write, plan @ Plan { queueing, .. }: &Plan) -> io::Result<()> {
+pub(super) fn print_topology(out: &mut dyn Write, plan: &Plan) -> io::Result<()> {
+    let queueing = plan.queueing();
     for queue in &queueing.queues {
         let policies: String = plan.policies_of(queue).iter().map(|(kind, name)| format!(", {kind} {name}")).collect();
         writeln!(out, "queue     {}: {}{policies}", queue.name, describe_queue(queue))?;
     }
     // The standard exchanges of further virtual hosts are listed only if they have an alternate exchange.
-    let is_standard = |name: &str| plan.definitions.split(name).1.starts_with("amq.");
+    let is_standard = |name: &str| plan.definitions().split(name).1.starts_with("amq.");
     for exchange in queueing.exchanges.iter().filter(|it| it.alternate.is_some() || !is_standard(&it.name)) {
         let alternate = exchange.alternate.as_ref().map(|it| format!(", alternate exchange {it}")).unwrap_or_default();
         writeln!(out, "exchange  {}: {}{alternate}", exchange.name, exchange.exchange_type.name())?;

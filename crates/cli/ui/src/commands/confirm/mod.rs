@@ -72,7 +72,7 @@ fn plan(arguments: &Confirm) -> Result<Plan, CliError> {
 
 /// Finds the real broker for the plan, and checks that it can run the plan's cluster.
 fn installation(arguments: &Confirm, plan: &Plan) -> FoundInstallation {
-    let installation = (Profile::of(plan.system).find_installation)(arguments, plan)?;
+    let installation = (Profile::of(plan.system()).find_installation)(arguments, plan)?;
     installation.check(plan)?;
     Ok(installation)
 }

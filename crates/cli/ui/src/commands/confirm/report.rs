@@ -39,7 +39,7 @@ fn status(answer: Answer) -> Status {
 }
 
 fn title(plan: &Plan, version: &str) -> String {
-    format!("{} {version}", plan.system.title())
+    format!("{} {version}", plan.system().title())
 }
 
 fn table(plan: &Plan, version: &str, Comparison { rows, .. }: &Comparison) -> String {
@@ -122,7 +122,7 @@ impl<'a> Record<'a> {
             schema: 1,
             scenario: &plan.name,
             seed: plan.seed,
-            version: [(plan.system.name(), version)].into(),
+            version: [(plan.system().name(), version)].into(),
             time: if plan.original.is_selected() { "simulated" } else { "real" },
             answer: match comparison.answer() {
                 Answer::Agrees => "agrees",

@@ -50,14 +50,14 @@ pub fn confirm(arguments: &Confirm, mut plan: Plan) -> Result<Status, CliError> 
 
 /// The folder of the broker's own option, or else the plan's release, or else the version that the built-in brokers follow.
 fn release(arguments: &Confirm, plan: &Plan) -> Result<String, CliError> {
-    let profile = Profile::of(plan.system);
+    let profile = Profile::of(plan.system());
     let given = given_folder(arguments, plan, None).map_err(|error| CliError::input(format!("error: {error}")))?;
     let absolute = |folder: &Path| std::path::absolute(folder).map_err(|error| CliError::file(folder, "read", &error));
     Ok(match given {
         Some(_) if arguments.changes.original.is_some() => {
             return Err(CliError::input(format!(
                 "error: --original and --{} both name a release: leave one out",
-                plan.system
+                plan.system()
             )));
         }
         Some(folder) => absolute(&folder)?.display().to_string(),

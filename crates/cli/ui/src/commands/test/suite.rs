@@ -193,7 +193,7 @@ fn on_release(snapshot: &Path, title: &str) -> PathBuf {
 
 /// Whether a valid scenario has no variant with a cluster that the release can run.
 fn is_for_others(file: &Path, release: &Release) -> bool {
-    let is_other = |plan: Plan| !plan.has_cluster() || !originals::fits(release, plan.system);
+    let is_other = |plan: Plan| !plan.has_cluster() || !originals::fits(release, plan.system());
     let variants = input::variants(file, &Changes::default(), &ALL_VARIANTS);
     variants.is_ok_and(|all| all.iter().all(|it| input::resolve(it, None, None).is_ok_and(is_other)))
 }

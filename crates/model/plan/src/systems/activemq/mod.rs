@@ -21,6 +21,6 @@ pub const STORE: &str = "store";
 
 /// The longest interval at which a standby tries the lock.
 pub fn lock_interval(plan: &Plan) -> Duration {
-    let interval = |id| plan.cluster.broker_config(id).duration("lockAcquireSleepInterval");
-    (1..=plan.cluster.brokers).map(interval).max().unwrap_or_default()
+    let interval = |id| plan.machines().broker_config(id).duration("lockAcquireSleepInterval");
+    (1..=plan.machines().brokers).map(interval).max().unwrap_or_default()
 }

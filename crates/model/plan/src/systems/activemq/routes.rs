@@ -2,7 +2,7 @@
 
 use crate::keys::Section;
 use crate::tables::activemq::subscriptions::{shared_queue, subscription_name, virtual_topic_of};
-use crate::{ActiveMqClient, Binding, DEAD_LETTER_QUEUE, Plan, Queue, Source, Subscription, System};
+use crate::{ActiveMqClient, Binding, Cluster, DEAD_LETTER_QUEUE, Plan, Queue, Source, Subscription};
 
 impl Plan {
     /// The name and the client library of each producer and consumer.
@@ -21,7 +21,7 @@ impl Plan {
     pub fn sources_of(&self, consumer: &str, index: u32) -> Vec<Source<'_>> {
         let node = format!("{consumer}-{index}");
         let queues = self.consumers.iter().filter(|it| it.name == consumer).flat_map(|it| &it.topics);
-        let sources = queues.filter_map(|queue| match self.queueing.subscriptions.get(queue) {
+        let sources = queues.filter_map(|queue| match self.queueing().subscriptions.get(queue) {
             Some(it) => (it.node == node).then_some(Source { queue, topic: Some(&it.topic) }),
             None => Some(Source { queue, topic: None }),
         });
@@ -31,17 +31,14 @@ impl Plan {
     /// Computes the subscriptions, [`DEAD_LETTER_QUEUE`] and the bindings of a plan for ActiveMQ. Call it after a change of
     /// the plan's queues, topics, consumers or `add-member` faults. A plan for another broker stays as it is.
     pub fn derive_routes(&mut self) {
-        if self.system != System::ActiveMq {
-            return;
-        }
         let subscriptions = self.possible_subscriptions();
+        let Some(Cluster::ActiveMq { queueing, .. }) = &mut self.cluster else { return };
         for consumer in &mut self.consumers {
             if consumer.receiver.as_ref().is_some_and(|it| !it.topics.is_empty()) {
                 let own = subscriptions.iter().filter(|(_, it)| it.consumer == consumer.name);
                 consumer.topics = own.map(|(name, _)| name.clone()).collect();
             }
         }
-        let queueing = &mut self.queueing;
         let mut queues: Vec<Queue> = queueing.declared_queues().cloned().collect();
         let copied = queues.iter().filter_map(|it| Some((virtual_topic_of(&it.name)?, &it.name)));
         let copied = copied.filter(|(topic, _)| queueing.exchange(topic).is_some());

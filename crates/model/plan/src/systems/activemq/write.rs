@@ -11,12 +11,12 @@ use crate::{ActiveMqClient, Consumer, Plan, Producer};
 
 /// Writes everything that follows `[cluster]` and precedes `[network]`.
 pub(crate) fn deployment(out: &mut Writer, plan: &Plan) {
-    for queue in plan.queueing.declared_queues() {
+    for queue in plan.queueing().declared_queues() {
         out.header("queue");
         out.key(topology::queue::NAME, &queue.name);
         out.fields(queue);
     }
-    for topic in &plan.queueing.exchanges {
+    for topic in &plan.queueing().exchanges {
         out.header("topic");
         out.key(subscriptions::topic::NAME, &topic.name);
     }

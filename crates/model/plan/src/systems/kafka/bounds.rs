@@ -15,15 +15,15 @@ pub(super) fn bound(bounds: &Bounds<'_>, function: &Function, target: &Target) -
         ("isr", Target::Partition(topic, _) | Target::EveryPartition(topic)) => {
             Some(Bound::Replicas(max_replicas(bounds.plan, topic)))
         }
-        ("sessions", _) if bounds.plan.cluster.zookeepers == 0 => Some(Bound::NoZooKeeper),
+        ("sessions", _) if bounds.plan.machines().zookeepers == 0 => Some(Bound::NoZooKeeper),
         _ => None,
     }
 }
 
 /// During a reassignment a partition has its old and its new replicas.
 fn max_replicas(plan: &Plan, topic: &str) -> u32 {
-    let brokers = plan.cluster.brokers;
-    let Some(topic) = plan.topics.iter().find(|it| it.name == topic) else { return brokers };
+    let brokers = plan.machines().brokers;
+    let Some(topic) = plan.topics().iter().find(|it| it.name == topic) else { return brokers };
     let has_admin_action = plan.faults.iter().any(|fault| fault.kind.operated_topic() == Some(&topic.name));
     if has_admin_action { brokers } else { topic.replication }
 }
@@ -37,7 +37,7 @@ fn unwritten_topics<'t>(bounds: &'t Bounds<'_>, function: &Function, target: &'t
         Target::Error(inner, _) => return unwritten_topics(bounds, function, inner),
         Target::Partition(topic, partition) => (vec![topic.as_str()], Some(*partition)),
         Target::EveryPartition(topic) => (vec![topic.as_str()], None),
-        Target::Name(name) if function.name != "lag" && plan.topics.iter().any(|it| it.name == *name) => {
+        Target::Name(name) if function.name != "lag" && plan.topics().iter().any(|it| it.name == *name) => {
             (vec![name.as_str()], None)
         }
         Target::Name(name) => (topics_of_client(plan, name), None),

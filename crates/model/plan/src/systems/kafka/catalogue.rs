@@ -1,7 +1,7 @@
 //! The names that a scenario can use with Kafka.
 
 use super::{BUGGIFY, FLAWS, FUNCTIONS, MARKS, REBALANCE, SELECTORS, apis, events, terms};
-use crate::{Catalogue, Cluster, FaultType, MetadataNodes, NodeGroup};
+use crate::{Catalogue, FaultType, Machines, MetadataNodes, NodeGroup};
 
 pub(crate) static CATALOGUE: Catalogue = Catalogue {
     name: "kafka",
@@ -87,7 +87,7 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
     write_deployment: super::write::deployment,
 };
 
-fn metadata_nodes(cluster: &Cluster) -> NodeGroup {
+fn metadata_nodes(cluster: &Machines) -> NodeGroup {
     let MetadataNodes { group, stem, count } = cluster.metadata_nodes();
     // In a KRaft cluster `zookeepers` selects the controllers, so that ZooKeeper scenarios run unchanged.
     NodeGroup { name: group, stem, count, alias: Some("zookeepers") }

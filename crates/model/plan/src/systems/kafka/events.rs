@@ -78,20 +78,20 @@ pub(super) static EVENTS: &[EventForm] = &[
 ];
 
 fn has_quorum(plan: &Plan) -> bool {
-    plan.cluster.metadata_nodes().count > 1
+    plan.machines().metadata_nodes().count > 1
 }
 
 fn partitions(plan: &Plan) -> u64 {
-    plan.topics.iter().map(|topic| u64::from(topic.partitions)).sum()
+    plan.topics().iter().map(|topic| u64::from(topic.partitions)).sum()
 }
 
 /// A failover concerns the partitions that one broker leads.
 fn per_partition(plan: &Plan) -> u64 {
-    count_if(is_replicated(plan), partitions(plan).div_ceil(plan.cluster.brokers.into()).min(8))
+    count_if(is_replicated(plan), partitions(plan).div_ceil(plan.machines().brokers.into()).min(8))
 }
 
 fn per_record(plan: &Plan) -> u64 {
-    count_if(plan.topics.iter().any(|topic| plan.has_writer(&topic.name)), 8)
+    count_if(plan.topics().iter().any(|topic| plan.has_writer(&topic.name)), 8)
 }
 
 fn per_share_record(plan: &Plan) -> u64 {
@@ -107,8 +107,8 @@ fn per_abort(plan: &Plan) -> u64 {
 }
 
 fn has_compaction(plan: &Plan) -> bool {
-    let policy = |topic: &crate::Topic| topic.config.over_broker(&plan.cluster.config).text("cleanup.policy");
-    plan.topics.iter().filter_map(policy).any(|policy| policy.contains("compact"))
+    let policy = |topic: &crate::Topic| topic.config.over_broker(&plan.machines().config).text("cleanup.policy");
+    plan.topics().iter().filter_map(policy).any(|policy| policy.contains("compact"))
 }
 
 /// A program's client library emits no events.

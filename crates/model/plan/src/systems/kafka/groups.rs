@@ -16,12 +16,12 @@ impl Plan {
 
     /// The settings of the group with this id, with the brokers' equivalents filled in for unset ones.
     pub fn group_config(&self, group: &str) -> Config {
-        let own = self.groups.iter().find(|it| it.name == group);
+        let own = self.groups().iter().find(|it| it.name == group);
         let mut config = own.map_or_else(|| Config::new(Scope::Group), |it| it.config.clone());
         for setting in GROUP {
             let of_brokers = format!("group.{}", setting.name);
-            if !config.gives(setting.name) && self.cluster.config.gives(&of_brokers) {
-                config.set(setting.name, self.cluster.config.value(&of_brokers));
+            if !config.gives(setting.name) && self.machines().config.gives(&of_brokers) {
+                config.set(setting.name, self.machines().config.value(&of_brokers));
             }
         }
         config

@@ -19,17 +19,17 @@ pub const LATE_END_TXN: [&str; 2] = ["transaction-atomicity/torn/late-end-txn", 
 
 /// Whether the cluster has controllers, and no ZooKeeper.
 pub fn is_kraft(plan: &Plan) -> bool {
-    plan.cluster.controllers > 0
+    plan.machines().controllers > 0
 }
 
 /// Whether a topic has more than one replica.
 pub fn is_replicated(plan: &Plan) -> bool {
-    plan.topics.iter().any(|topic| topic.replication > 1)
+    plan.topics().iter().any(|topic| topic.replication > 1)
 }
 
 /// Whether the settings let nodes write a metadata snapshot within a run.
 pub fn has_snapshots(plan: &Plan) -> bool {
-    let config = plan.cluster.broker_config(1);
+    let config = plan.machines().broker_config(1);
     let interval = config.duration("metadata.log.max.snapshot.interval.ms");
     let is_timed = interval > Duration::ZERO && interval < plan.phases.settle_starts();
     is_kraft(plan) && (is_timed || config.gives("metadata.log.max.record.bytes.between.snapshots"))
@@ -81,7 +81,7 @@ pub fn has_transactions(plan: &Plan) -> bool {
 /// Whether a transactional client is known to use transactions version 2 (KIP-890).
 pub fn uses_transactions_v2(plan: &Plan, client: &str, config: &Config) -> bool {
     let is_able = matches!(config.library(), ClientLibrary::Java | ClientLibrary::Java4);
-    is_able && plan.program(client).is_none() && is_kraft(plan) && plan.cluster.is_at_least(4, 0)
+    is_able && plan.program(client).is_none() && is_kraft(plan) && plan.machines().is_at_least(4, 0)
 }
 
 /// Whether a client may use transactions version 1.
@@ -91,7 +91,7 @@ pub fn has_transactions_v1(plan: &Plan) -> bool {
 
 /// A `*.ms` setting of the first broker.
 pub fn broker_setting(plan: &Plan, name: &str) -> Duration {
-    plan.cluster.broker_config(1).duration(name)
+    plan.machines().broker_config(1).duration(name)
 }
 
 fn broker_session(plan: &Plan) -> Duration {
@@ -104,7 +104,7 @@ fn quorum_timeout(plan: &Plan) -> Duration {
         let fetch = broker_setting(plan, "controller.quorum.fetch.timeout.ms");
         return fetch.plus(broker_setting(plan, "controller.quorum.election.timeout.ms"));
     }
-    let config = plan.cluster.config.only(crate::Scope::ZooKeeper);
+    let config = plan.machines().config.only(crate::Scope::ZooKeeper);
     Duration::from_millis(
         config.duration("tickTime").millis().saturating_mul(config.integer("syncLimit").unsigned_abs()),
     )
@@ -167,7 +167,7 @@ pub fn broker(plan: &Plan, stream: &mut Stream) -> (Selector, Duration) {
 }
 
 fn partition(plan: &Plan, stream: &mut Stream) -> Option<(String, u32)> {
-    let topic = (!plan.topics.is_empty()).then(|| stream.pick(&plan.topics))?;
+    let topic = (!plan.topics().is_empty()).then(|| stream.pick(plan.topics()))?;
     Some((topic.name.clone(), stream.below(topic.partitions.into()) as u32))
 }
 

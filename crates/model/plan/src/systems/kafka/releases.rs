@@ -1,18 +1,18 @@
 //! The releases of Kafka to which an allowance can be limited.
 
-use crate::{Cluster, Plan, Releases};
+use crate::{Machines, Plan, Releases};
 
 pub(super) fn include(plan: &Plan, releases: Releases) -> bool {
-    let cluster = &plan.cluster;
+    let cluster = plan.machines();
     let is_kraft = cluster.controllers > 0;
     let mut brokers = (1..=cluster.brokers).map(|id| cluster.broker_config(id));
     match releases {
         Releases::ZooKeeper => !is_kraft,
         Releases::ZooKeeperBefore(major, minor) => {
-            !is_kraft && brokers.any(|it| !Cluster::has_version(&it, major, minor))
+            !is_kraft && brokers.any(|it| !Machines::has_version(&it, major, minor))
         }
         Releases::Kraft => is_kraft,
-        Releases::KraftFrom(major, minor) => is_kraft && brokers.any(|it| Cluster::has_version(&it, major, minor)),
+        Releases::KraftFrom(major, minor) => is_kraft && brokers.any(|it| Machines::has_version(&it, major, minor)),
         _ => false,
     }
 }

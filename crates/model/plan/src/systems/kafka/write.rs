@@ -8,12 +8,12 @@ use crate::tables::kafka::{client, groups, topic};
 use crate::tables::producer::{self, kafka_destination, workload};
 use crate::values::toml::text;
 use crate::write::{program, service};
-use crate::{Cluster, Consumer, Output, Plan, Producer, Topic};
+use crate::{Consumer, Machines, Output, Plan, Producer, Topic};
 
 pub(super) fn cluster_keys(out: &mut Writer, plan: &Plan) {
-    let cluster = &plan.cluster;
+    let cluster = plan.machines();
     if cluster.combined {
-        out.literal(cluster::kafka::CONTROLLERS, text(Cluster::COMBINED));
+        out.literal(cluster::kafka::CONTROLLERS, text(Machines::COMBINED));
     } else if cluster.controllers > 0 {
         out.key(cluster::kafka::CONTROLLERS, &cluster.controllers);
     } else {
@@ -22,7 +22,7 @@ pub(super) fn cluster_keys(out: &mut Writer, plan: &Plan) {
 }
 
 pub(super) fn deployment(out: &mut Writer, plan: &Plan) {
-    for topic in &plan.topics {
+    for topic in plan.topics() {
         write_topic(out, topic);
     }
     for producer in &plan.producers {
@@ -36,7 +36,7 @@ pub(super) fn deployment(out: &mut Writer, plan: &Plan) {
             write_processor(out, consumer, output);
         }
     }
-    for group in &plan.groups {
+    for group in plan.groups() {
         out.header("group");
         out.key(groups::keys::NAME, &group.name);
         out.config(groups::keys::CONFIG, &group.config);

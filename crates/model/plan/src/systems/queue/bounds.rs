@@ -10,7 +10,7 @@ pub(crate) fn zero_bound(bounds: &Bounds<'_>, function: &Function, target: &Targ
     let Target::Name(name) = target else { return None };
     let counts_messages = matches!(function.argument, Argument::QueueOrProducer | Argument::QueueOrConsumer)
         || matches!(function.name, "depth" | "ready" | "unacked" | "dead-letters");
-    let queues = match plan.queueing.queue(name) {
+    let queues = match plan.queueing().queue(name) {
         _ if !counts_messages => return None,
         Some(_) => std::slice::from_ref(name),
         None => &plan.consumers.iter().find(|consumer| consumer.name == *name)?.topics,

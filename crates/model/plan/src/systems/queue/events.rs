@@ -34,7 +34,7 @@ fn count_consumed(plan: &Plan) -> u64 {
 /// `has_target` says whether the dead letters of a queue go anywhere.
 pub(crate) fn count_dead_letters(plan: &Plan, has_target: fn(&Queue) -> bool) -> u64 {
     let has_failures = plan.consumers.iter().any(|it| it.failures.can_fail());
-    count_if(has_failures && plan.queueing.queues.iter().any(has_target), 2)
+    count_if(has_failures && plan.queueing().queues.iter().any(has_target), 2)
 }
 
 pub(crate) const ENQUEUE: EventForm =

@@ -15,7 +15,7 @@ impl Plan {
             return given.clone();
         }
         let first = self.clients().position(|(name, _)| name == client).unwrap_or(0) as u32 + index;
-        let brokers = self.cluster.brokers;
+        let brokers = self.machines().brokers;
         (0..brokers).map(|step| (first + step) % brokers + 1).collect()
     }
 
@@ -24,13 +24,13 @@ impl Plan {
     pub fn queues_of(&self, producer: &Producer) -> BTreeSet<&str> {
         let Some(publisher) = &producer.publisher else { return BTreeSet::new() };
         let route =
-            |k| self.queueing.route(&publisher.exchange, &publisher.routing_key_for(k), &publisher.headers_for(k));
+            |k| self.queueing().route(&publisher.exchange, &publisher.routing_key_for(k), &publisher.headers_for(k));
         publisher.examined_keys(producer.keys).flat_map(route).collect()
     }
 
     /// The queues that a message of a producer may reach, directly or as a dead letter.
     pub fn reachable_queues(&self) -> BTreeSet<&str> {
-        let queueing = &self.queueing;
+        let queueing = self.queueing();
         let copies = self.consumers.iter().flat_map(|consumer| consumer.failures.destinations());
         let mut reachable: BTreeSet<&str> = copies.collect();
         for producer in &self.producers {

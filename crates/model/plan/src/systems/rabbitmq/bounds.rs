@@ -6,7 +6,7 @@ use crate::{Bound, Bounds, Function, Target};
 
 pub(super) fn bound(bounds: &Bounds<'_>, function: &Function, target: &Target) -> Option<Bound> {
     if let ("dead-letters", Target::Name(name)) = (function.name, target)
-        && bounds.plan.queueing.queue(name).is_some_and(|queue| queue.text(DEAD_LETTER_EXCHANGE).is_none())
+        && bounds.plan.queueing().queue(name).is_some_and(|queue| queue.text(DEAD_LETTER_EXCHANGE).is_none())
     {
         return Some(Bound::NoDeadLetterExchange(name.clone()));
     }

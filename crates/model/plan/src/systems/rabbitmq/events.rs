@@ -41,33 +41,33 @@ pub(super) static EVENTS: &[EventForm] = &[
 
 /// Whether the plan has a quorum queue.
 pub fn has_quorum_queue(plan: &Plan) -> bool {
-    plan.queueing.queues.iter().any(|queue| queue.queue_type == QueueType::Quorum)
+    plan.queueing().queues.iter().any(|queue| queue.queue_type == QueueType::Quorum)
 }
 
 fn queues_without_raft(plan: &Plan) -> Vec<&Queue> {
-    plan.queueing.queues.iter().filter(|queue| queue.queue_type != QueueType::Quorum).collect()
+    plan.queueing().queues.iter().filter(|queue| queue.queue_type != QueueType::Quorum).collect()
 }
 
 /// The leaders of the quorum queues and of the metadata store.
 fn raft_leaders(plan: &Plan) -> Vec<Selector> {
-    let queues = plan.queueing.queues.iter().filter(|queue| queue.queue_type == QueueType::Quorum);
-    let metadata = (!plan.queueing.is_rabbitmq_3()).then_some(Selector::MetadataLeader);
+    let queues = plan.queueing().queues.iter().filter(|queue| queue.queue_type == QueueType::Quorum);
+    let metadata = (!plan.queueing().is_rabbitmq_3()).then_some(Selector::MetadataLeader);
     queues.map(|queue| Selector::QueueLeader(queue.name.clone())).chain(metadata).collect()
 }
 
 /// Groups with one leader elect together. An election needs three members.
 pub fn count_groups(plan: &Plan) -> u64 {
-    count_if(plan.cluster.brokers > 2, raft_leaders(plan).len().min(3) as u64)
+    count_if(plan.machines().brokers > 2, raft_leaders(plan).len().min(3) as u64)
 }
 
 fn count_peers(plan: &Plan) -> u64 {
-    u64::from(plan.cluster.brokers.saturating_sub(1))
+    u64::from(plan.machines().brokers.saturating_sub(1))
 }
 
 /// The number of events of queues with an owner in one round; 0 if the plan has no such queue.
 pub fn count_owned(plan: &Plan) -> u64 {
     count_if(
-        plan.queueing.queues.iter().any(|it| it.owner.is_some() && (it.exclusive || it.auto_delete || !it.durable)),
+        plan.queueing().queues.iter().any(|it| it.owner.is_some() && (it.exclusive || it.auto_delete || !it.durable)),
         1,
     )
 }
@@ -87,7 +87,7 @@ fn draw_home(plan: &Plan, stream: &mut Stream) -> (Selector, Duration) {
 }
 
 fn draw_owner(plan: &Plan, stream: &mut Stream) -> (Selector, Duration) {
-    let owners: Vec<&String> = plan.queueing.queues.iter().filter_map(|queue| queue.owner.as_ref()).collect();
+    let owners: Vec<&String> = plan.queueing().queues.iter().filter_map(|queue| queue.owner.as_ref()).collect();
     if owners.is_empty() {
         draw_home(plan, stream)
     } else {

@@ -2,9 +2,9 @@
 
 use strings::percent_encode;
 
-use crate::{Cluster, Plan};
+use crate::{Machines, Plan};
 
-impl Cluster {
+impl Machines {
     /// RabbitMQ's `default_user`, `default_pass` and `default_vhost`.
     pub fn amqp_login(&self) -> [String; 3] {
         ["default_user", "default_pass", "default_vhost"].map(|name| self.config.text(name).unwrap_or_default())
@@ -22,7 +22,7 @@ impl Cluster {
 
 /// The URL of the broker at `address`. An empty path would name the empty virtual host.
 pub(super) fn url(plan: &Plan, address: &str) -> Option<String> {
-    let [user, password, virtual_host] = plan.cluster.amqp_login();
+    let [user, password, virtual_host] = plan.machines().amqp_login();
     let first = plan.users.first();
     let (user, password) = first.map_or((user, password), |user| (user.name.clone(), user.password.clone()));
     let [user, password, virtual_host] = [user, password, virtual_host].map(percent_encode);

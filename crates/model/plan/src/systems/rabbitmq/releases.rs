@@ -3,7 +3,7 @@
 use crate::{Plan, Releases};
 
 pub(super) fn include(plan: &Plan, releases: Releases) -> bool {
-    releases == if plan.queueing.is_rabbitmq_3() { Releases::RabbitMq3 } else { Releases::RabbitMq4 }
+    releases == if plan.queueing().is_rabbitmq_3() { Releases::RabbitMq3 } else { Releases::RabbitMq4 }
 }
 
 pub(super) fn describe(releases: Releases) -> Option<String> {

@@ -14,9 +14,9 @@ use crate::write::{program, service};
 use crate::{Binding, Consumer, Plan, Producer, Queue};
 
 pub(super) fn cluster_keys(out: &mut Writer, plan: &Plan) {
-    out.key(cluster::rabbitmq::VERSION, &plan.queueing.version);
+    out.key(cluster::rabbitmq::VERSION, &plan.queueing().version);
     // The policies have tables of their own.
-    let mut file = Definitions::clone(&plan.definitions.content);
+    let mut file = Definitions::clone(&plan.definitions().content);
     file.policies.clear();
     file.operator_policies.clear();
     let mut only_names = Definitions::default();
@@ -31,7 +31,7 @@ pub(super) fn cluster_keys(out: &mut Writer, plan: &Plan) {
 /// Writes everything that follows `[cluster]` and precedes `[network]`.
 pub(super) fn deployment(out: &mut Writer, plan: &Plan) {
     for kind in PolicyKind::ALL {
-        for policy in plan.definitions.content.policies(kind) {
+        for policy in plan.definitions().content.policies(kind) {
             write_policy(out, kind, policy);
         }
     }

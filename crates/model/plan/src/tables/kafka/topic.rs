@@ -1,7 +1,7 @@
 //! The table `[[topic]]` of Kafka.
 
 use crate::keys::declare_keys;
-use crate::{Cluster, Config, Scope};
+use crate::{Config, Machines, Scope};
 
 /// The internal topic for groups and their offsets. A scenario may declare it, mainly to assign its replicas.
 pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
@@ -56,7 +56,7 @@ impl Topic {
     }
 
     /// The topic's settings, with the cluster's equivalents filled in for unset ones.
-    pub fn effective_config(&self, cluster: &Cluster) -> Config {
+    pub fn effective_config(&self, cluster: &Machines) -> Config {
         self.config.over_broker(&cluster.config)
     }
 }

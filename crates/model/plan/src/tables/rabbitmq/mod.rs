@@ -3,10 +3,18 @@
 pub mod definitions;
 pub mod policy;
 
-use crate::Queueing;
+use self::definitions::PlanDefinitions;
+use crate::{Cluster, Queueing};
 
 /// The values of `[cluster] version`, the default first.
 pub const VERSIONS: [&str; 2] = ["4.2", "3.10"];
+
+impl Cluster {
+    /// The definitions; `None` for another broker.
+    pub fn definitions(&self) -> Option<&PlanDefinitions> {
+        if let Cluster::RabbitMq { definitions, .. } = self { Some(definitions) } else { None }
+    }
+}
 
 impl Queueing {
     /// Whether the cluster behaves like RabbitMQ 3.10.

@@ -22,11 +22,11 @@ const FIRST_FILE_CAPACITY: f64 = 16.5 * MIB;
 const PARTITION_SKEW: f64 = 1.1;
 
 pub(crate) fn estimate(plan: &Plan) -> Estimate {
-    let events = IDLE_EVENTS * f64::from(plan.cluster.brokers) * seconds(plan.phases.end());
+    let events = IDLE_EVENTS * f64::from(plan.machines().brokers) * seconds(plan.phases.end());
     let mut estimate = Estimate { events, ..Estimate::default() };
     for (name, load) in loads(plan) {
         // The calls of a `direct` producer have no topic.
-        let topic = plan.topics.iter().find(|topic| topic.name == name);
+        let topic = plan.topics().iter().find(|topic| topic.name == name);
         let (readers, replicas) = (readers(plan, name), topic.map_or(1.0, |topic| f64::from(topic.replication)));
         let batches = load.batches(plan);
         estimate.events += load.records * EVENTS_PER_RECORD * (1.0 + readers)
@@ -73,7 +73,7 @@ fn log_capacity(plan: &Plan, topic: &Topic, bytes: f64) -> f64 {
     };
     let partitions = f64::from(plan.max_partitions(topic));
     let size = bytes / partitions * if partitions > 1.0 { PARTITION_SKEW } else { 1.0 };
-    let segment = topic.effective_config(&plan.cluster).integer("segment.bytes").max(1) as f64;
+    let segment = topic.effective_config(plan.machines()).integer("segment.bytes").max(1) as f64;
     partitions * ((size / segment).floor() * capacity(segment) + capacity(size % segment))
 }
 
@@ -84,7 +84,7 @@ fn keeps_all_bytes(plan: &Plan, topic: &Topic) -> bool {
             .given()
             .any(|(name, _)| ["retention", "cleanup.policy", "compression"].iter().any(|it| name.contains(it)))
     };
-    let brokers = (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id));
+    let brokers = (1..=plan.machines().brokers).map(|id| plan.machines().broker_config(id));
     let versions = plan.versions(topic).map(|topic| topic.config);
     let producers = plan.producers.iter().map(|producer| producer.config.clone());
     let processors = plan.consumers.iter().filter_map(|it| Some(it.output.as_ref()?.config.clone()));

@@ -113,7 +113,7 @@ pub(crate) fn warn(plan: &Plan, warnings: &mut Warnings<'_>) {
     let message = format!(
         "producers send {} {}s with {} in all: a run needs about {} of memory",
         volume.records,
-        Terms::of(plan.system).record,
+        Terms::of(plan.system()).record,
         gibibytes(volume.bytes()),
         gibibytes(estimate.resident(false)),
     );

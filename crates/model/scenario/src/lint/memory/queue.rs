@@ -37,12 +37,12 @@ const MAX_CONSUMED_MESSAGES: f64 = 50_000.0;
 
 impl Costs {
     fn of(plan: &Plan, queue: &Queue) -> Costs {
-        let brokers = i64::from(plan.cluster.brokers);
+        let brokers = i64::from(plan.machines().brokers);
         match queue.queue_type {
             QueueType::Classic => Costs::of_rabbitmq(1, 0.0),
             QueueType::Mirrored => Costs::of_rabbitmq(brokers, 0.0),
             QueueType::Quorum => {
-                let default = || plan.cluster.config.integer("quorum_queue.initial_cluster_size");
+                let default = || plan.machines().config.integer("quorum_queue.initial_cluster_size");
                 Costs::of_rabbitmq(
                     queue.integer("x-quorum-initial-group-size").unwrap_or_else(default).min(brokers),
                     2.0,
@@ -72,13 +72,13 @@ impl Costs {
 }
 
 pub(crate) fn estimate(plan: &Plan, broker: &BrokerCosts) -> Estimate {
-    let brokers = f64::from(plan.cluster.brokers);
+    let brokers = f64::from(plan.machines().brokers);
     let peers = brokers * (brokers - 1.0);
     let published: f64 = plan.producers.iter().map(|producer| sent(plan, producer).records).sum();
     let events = broker.idle_events_per_peer * peers * seconds(plan.phases.end()) + published * broker.publish_events;
     let mut estimate = Estimate { events, ..Estimate::default() };
     for (name, load) in loads(plan, broker) {
-        let Some(queue) = plan.queueing.queue(name) else { continue };
+        let Some(queue) = plan.queueing().queue(name) else { continue };
         let (costs, waiting) = (Costs::of(plan, queue), load.value_bytes * waiting_share(plan, queue, load));
         let uncompacted = load.value_bytes / load.records.max(1.0) * MAX_CONSUMED_MESSAGES;
         let consumed = (load.value_bytes - waiting).min(uncompacted).min(MAX_CONSUMED_BYTES);
@@ -111,7 +111,7 @@ fn loads<'p>(plan: &'p Plan, broker: &BrokerCosts) -> BTreeMap<&'p str, Load> {
         let share = 1.0 / keys.len() as f64;
         for k in keys {
             let queues =
-                plan.queueing.route(&publisher.exchange, &publisher.routing_key_for(k), &publisher.headers_for(k));
+                plan.queueing().route(&publisher.exchange, &publisher.routing_key_for(k), &publisher.headers_for(k));
             let sharers = if broker.shares_bodies { queues.len() as f64 } else { 1.0 };
             let copy = Load { value_bytes: load.value_bytes / sharers, ..load };
             queues.into_iter().for_each(|queue| loads.entry(queue).or_default().add(copy, share));
@@ -125,7 +125,7 @@ fn waiting_share(plan: &Plan, queue: &Queue, load: Load) -> f64 {
     let is_limit =
         |name: &str| ["max-length", "ttl", "Usage", "watermark", "max_message"].iter().any(|it| name.contains(it));
     let is_bounded = queue.arguments.keys().any(|name| is_limit(name))
-        || plan.cluster.config.given().any(|(name, _)| is_limit(name))
+        || plan.machines().config.given().any(|(name, _)| is_limit(name))
         || plan.producers.iter().flat_map(|it| &it.publisher).any(|publisher| publisher.expiration.is_some());
     let consumers = plan.consumers.iter().filter(|consumer| consumer.topics.contains(&queue.name));
     let rate: f64 = consumers.map(|consumer| f64::from(consumer.count) / seconds(consumer.process)).sum();

@@ -42,7 +42,7 @@ fn check_conflicts(plan: &Plan, producer: &Producer, input: &Input, table: &Item
     let selectors =
         || plan.consumers.iter().flat_map(|it| &it.receiver).filter_map(|receiver| receiver.selector.as_ref());
     let is_routed_by = |name: &str| {
-        plan.queueing.bindings.iter().any(|binding| binding.headers.contains_key(name))
+        plan.queueing().bindings.iter().any(|binding| binding.headers.contains_key(name))
             || selectors().any(|selector| selector.names().contains(name))
     };
     let mut headers = producer.publisher.iter().flat_map(|publisher| &publisher.headers);

@@ -51,7 +51,7 @@ pub(crate) fn check_targets(document: &Item, plan: &Plan, report: &mut Report) {
 
 /// Whether all nodes that a selector can name are brokers or metadata nodes.
 fn selects_originals(plan: &Plan, selector: &Selector) -> bool {
-    let groups = ["brokers", plan.cluster.metadata_nodes().group];
+    let groups = ["brokers", plan.machines().metadata_nodes().group];
     let is_original = |node: &String| groups.iter().filter_map(|group| plan.group(group)).any(|it| it.contains(node));
     match selector {
         Selector::Node(node) => is_original(node),

@@ -128,7 +128,10 @@ fn check_alias(
     if let Some(other) = endpoints.iter().filter(|it| !is_owner(it)).find(is_taken) {
         return conflict(&format!("`{}`", other.name));
     }
-    if is_local && *owner != AliasOwner::Cluster && plan.has_cluster() && alias.port == Some(plan.system.client_port())
+    if is_local
+        && *owner != AliasOwner::Cluster
+        && plan.has_cluster()
+        && alias.port == Some(plan.system().client_port())
     {
         return conflict(&AliasOwner::Cluster);
     }

@@ -38,12 +38,12 @@ impl Generator for FaultGenerator<'_> {
         if !self.stream.one_in(6) {
             return None;
         }
-        let text = match (self.stream.below(3), plan.queueing.declared_queues().next()) {
+        let text = match (self.stream.below(3), plan.queueing().declared_queues().next()) {
             (0, Some(queue)) => format!("leaderless({}) > 0s", queue.name),
             (1, _) => "retried".to_owned(),
             _ => "leader-changed".to_owned(),
         };
-        let condition = Condition::parse(plan.system, &text, None).expect("the generated condition is valid");
+        let condition = Condition::parse(plan.system(), &text, None).expect("the generated condition is valid");
         Some(Trigger::When { condition, after: self.stream.duration(1, 5_000) })
     }
 
@@ -70,7 +70,7 @@ impl Generator for FaultGenerator<'_> {
             _ if self.needs_disk => group(STORE),
             0..4 => Selector::Primary,
             4 | 5 => group(STORE),
-            6 if plan.cluster.brokers > 1 => Selector::Standby,
+            6 if plan.machines().brokers > 1 => Selector::Standby,
             _ => self.stream.broker(plan),
         }
     }
@@ -105,7 +105,7 @@ impl Generator for FaultGenerator<'_> {
             (plan.producers.iter().flat_map(|it| &it.publisher), plan.consumers.iter().flat_map(|it| &it.subscriber));
         let of_clients = publishers.filter_map(|it| it.heartbeat).chain(subscribers.filter_map(|it| it.heartbeat));
         // A silent peer is given up after about two periods.
-        let periods = of_brokers.into_iter().map(|setting| plan.cluster.config.duration(setting)).chain(of_clients);
+        let periods = of_brokers.into_iter().map(|setting| plan.machines().config.duration(setting)).chain(of_clients);
         periods.map(|period| period.plus(period)).chain([plan::activemq::lock_interval(plan), LEASE]).collect()
     }
 

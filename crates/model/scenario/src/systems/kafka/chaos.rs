@@ -49,7 +49,7 @@ pub(crate) struct FaultGenerator<'a> {
 /// The clients that use transactions version 2. With version 1 a late request may affect the next transaction
 /// (scenarios/hazards/late-end-of-transaction.toml).
 fn transactional_clients(plan: &Plan) -> Vec<&str> {
-    if plan.cluster.controllers == 0 || !plan.cluster.is_at_least(4, 0) {
+    if plan.machines().controllers == 0 || !plan.machines().is_at_least(4, 0) {
         return Vec::new();
     }
     let producers = plan.producers.iter().filter(|producer| producer.transactions.is_some());
@@ -67,9 +67,9 @@ const MAX_POSTPONEMENT: Duration = Duration::from_secs(15);
 fn replacement_downtime(plan: &Plan, trigger: &Trigger, drawn: Duration) -> Option<Duration> {
     let Trigger::At(at) = trigger else { return None };
     let timeout =
-        if plan.cluster.controllers > 0 { "broker.session.timeout.ms" } else { "zookeeper.session.timeout.ms" };
-    let session = |id| plan.cluster.broker_config(id).duration(timeout);
-    let longest = (1..=plan.cluster.brokers).map(session).max()?;
+        if plan.machines().controllers > 0 { "broker.session.timeout.ms" } else { "zookeeper.session.timeout.ms" };
+    let session = |id| plan.machines().broker_config(id).duration(timeout);
+    let longest = (1..=plan.machines().brokers).map(session).max()?;
     // A new ensemble leader restarts each session's timeout, and the controller needs time to react.
     let min = longest.plus(longest).plus(Duration::from_secs(5));
     let max = plan.phases.chaos.nanos().checked_sub(at.plus(MAX_POSTPONEMENT).nanos()).map(Duration::from_nanos)?;
@@ -80,8 +80,11 @@ fn replacement_downtime(plan: &Plan, trigger: &Trigger, drawn: Duration) -> Opti
 /// records to a power loss is real behaviour, not a bug.
 pub(crate) fn adapt_settings(chaos: &Chaos, kinds: &BTreeMap<&'static str, u32>, plan: &mut Plan) {
     let loses_power = kinds.contains_key(FaultType::PowerLoss.name()) && !chaos.unrestricted;
-    if loses_power && !plan.cluster.config.gives("log.flush.interval.messages") {
-        plan.cluster.config.set("log.flush.interval.messages", Value::Integer(1));
+    if let Some(machines) = plan.machines_mut()
+        && loses_power
+        && !machines.config.gives("log.flush.interval.messages")
+    {
+        machines.config.set("log.flush.interval.messages", Value::Integer(1));
     }
 }
 
@@ -94,7 +97,7 @@ impl Generator for FaultGenerator<'_> {
 
     /// Draws a trigger condition for one fault in six. The others fire at a fixed time.
     fn conditional_trigger(&mut self, plan: &Plan) -> Option<Trigger> {
-        if !self.stream.one_in(6) || plan.topics.is_empty() {
+        if !self.stream.one_in(6) || plan.topics().is_empty() {
             return None;
         }
         let (topic, partition) = self.partition(plan);
@@ -104,7 +107,7 @@ impl Generator for FaultGenerator<'_> {
             _ => format!("isr({topic}/{partition}) == 1"),
         };
         self.trigger_partition = Some((topic, partition));
-        let condition = Condition::parse(plan.system, &text, None).expect("the generated condition is valid");
+        let condition = Condition::parse(plan.system(), &text, None).expect("the generated condition is valid");
         Some(Trigger::When { condition, after: self.stream.duration(1, 5_000) })
     }
 
@@ -132,9 +135,9 @@ impl Generator for FaultGenerator<'_> {
     fn link_sides(&mut self, plan: &Plan) -> (Selector, Selector) {
         match self.stream.below(10) {
             0..3 => (self.broker(plan), other("brokers")),
-            3..5 => (self.broker(plan), Selector::Group(plan.cluster.metadata_nodes().group.into())),
-            5 => (self.metadata_node(plan), other(plan.cluster.metadata_nodes().group)),
-            6 if !plan.topics.is_empty() => self.follower_and_leader(plan),
+            3..5 => (self.broker(plan), Selector::Group(plan.machines().metadata_nodes().group.into())),
+            5 => (self.metadata_node(plan), other(plan.machines().metadata_nodes().group)),
+            6 if !plan.topics().is_empty() => self.follower_and_leader(plan),
             7 if plan.clients().next().is_some() => (self.broker(plan), Selector::Group("clients".into())),
             8 if plan.clients().next().is_some() => {
                 (self.stream.client(plan), Selector::Majority(Box::new(Selector::Group("brokers".into()))))
@@ -147,11 +150,11 @@ impl Generator for FaultGenerator<'_> {
         if let Some(peers) = outer_peers(plan, role, stream) {
             return peers;
         }
-        let metadata_nodes = plan.cluster.metadata_nodes();
+        let metadata_nodes = plan.machines().metadata_nodes();
         match role {
             Role::MetadataNode if metadata_nodes.count == 1 || stream.one_in(3) => all_or_one("brokers", stream),
             Role::MetadataNode => all_or_one(metadata_nodes.group, stream),
-            _ if plan.cluster.brokers == 1 || stream.one_in(2) => other(metadata_nodes.group),
+            _ if plan.machines().brokers == 1 || stream.one_in(2) => other(metadata_nodes.group),
             _ => all_or_one("brokers", stream),
         }
     }
@@ -197,19 +200,19 @@ impl<'a> FaultGenerator<'a> {
             trigger_partition: None,
             data_loss_broker,
             correlated,
-            keeps_controller: destroys_data && !chaos.unrestricted && plan.cluster.controllers == 0,
+            keeps_controller: destroys_data && !chaos.unrestricted && plan.machines().controllers == 0,
         }
     }
 
     fn replication(&self, plan: &Plan, topic: &str) -> u32 {
-        plan.topics.iter().find(|declared| declared.name == topic).map_or(1, |topic| topic.replication)
+        plan.topics().iter().find(|declared| declared.name == topic).map_or(1, |topic| topic.replication)
     }
 
     fn partition(&mut self, plan: &Plan) -> (String, u32) {
         if let Some(trigger_partition) = self.trigger_partition.clone() {
             return trigger_partition;
         }
-        let topic = self.stream.pick(&plan.topics);
+        let topic = self.stream.pick(plan.topics());
         (topic.name.clone(), self.stream.below(u64::from(topic.partitions)) as u32)
     }
 
@@ -225,7 +228,7 @@ impl<'a> FaultGenerator<'a> {
                 Some(group) if self.stream.one_in(2) => Selector::GroupCoordinator(group),
                 _ => Selector::Controller,
             },
-            1 if !plan.topics.is_empty() => {
+            1 if !plan.topics().is_empty() => {
                 let (topic, partition) = self.partition(plan);
                 Selector::Leader(topic, partition)
             }
@@ -262,10 +265,10 @@ impl<'a> FaultGenerator<'a> {
 
     fn metadata_node(&mut self, plan: &Plan) -> Selector {
         match self.stream.below(3) {
-            0 if plan.cluster.controllers > 0 => Selector::QuorumLeader,
+            0 if plan.machines().controllers > 0 => Selector::QuorumLeader,
             0 => Selector::ZkLeader,
             _ => {
-                let metadata_nodes = plan.cluster.metadata_nodes();
+                let metadata_nodes = plan.machines().metadata_nodes();
                 Selector::Node(format!(
                     "{}-{}",
                     metadata_nodes.stem,
@@ -277,7 +280,7 @@ impl<'a> FaultGenerator<'a> {
 
     /// Draws all brokers or all metadata nodes, as if they shared a power supply.
     fn whole_group(&mut self, plan: &Plan) -> Selector {
-        Selector::Group(if self.stream.one_in(3) { plan.cluster.metadata_nodes().group } else { "brokers" }.into())
+        Selector::Group(if self.stream.one_in(3) { plan.machines().metadata_nodes().group } else { "brokers" }.into())
     }
 
     /// Draws a follower and its leader, to affect one replication link while the others keep working.
@@ -314,18 +317,18 @@ impl<'a> FaultGenerator<'a> {
             FaultType::Isolate => {
                 let node = self.machine(plan);
                 let except = match self.stream.below(6) {
-                    0 => Some(Selector::Group(plan.cluster.metadata_nodes().group.into())),
+                    0 => Some(Selector::Group(plan.machines().metadata_nodes().group.into())),
                     1 if plan.clients().next().is_some() => Some(self.stream.client(plan)),
                     _ => None,
                 };
                 FaultKind::Isolate { node, except, lasts }
             }
             FaultType::Swizzle => {
-                let group = if self.stream.one_in(4) { plan.cluster.metadata_nodes().group } else { "brokers" };
+                let group = if self.stream.one_in(4) { plan.machines().metadata_nodes().group } else { "brokers" };
                 FaultKind::Swizzle { nodes: Selector::Group(group.into()), gap: self.stream.duration(50, 3_000), lasts }
             }
             FaultType::BitRot => {
-                let (topic, partition) = (!plan.topics.is_empty()).then(|| self.partition(plan))?;
+                let (topic, partition) = (!plan.topics().is_empty()).then(|| self.partition(plan))?;
                 let count = self.stream.between(1, 8) as u32;
                 FaultKind::BitRot { node: self.data_loss_target(plan), topic, partition, count, lasts }
             }
@@ -333,7 +336,7 @@ impl<'a> FaultGenerator<'a> {
                 return self.rebalance(plan, Some(kind), time);
             }
             FaultType::LogDirError => {
-                let directories = plan.cluster.log_dirs();
+                let directories = plan.machines().log_dirs();
                 // With a single directory this would be the same as `disk-error`.
                 let log_dir = (directories > 1).then(|| self.stream.between(1, u64::from(directories)) as u32)?;
                 FaultKind::LogDirError { node: self.broker(plan), log_dir, lasts }
@@ -353,7 +356,7 @@ impl<'a> FaultGenerator<'a> {
 
     /// Draws an operator's action on a topic.
     fn operator_action(&mut self, plan: &Plan, kind: FaultType) -> Option<FaultKind> {
-        let topics: Vec<&plan::Topic> = plan.topics.iter().filter(|topic| !topic.is_internal()).collect();
+        let topics: Vec<&plan::Topic> = plan.topics().iter().filter(|topic| !topic.is_internal()).collect();
         let declared = if topics.is_empty() { return None } else { *self.stream.pick(&topics) };
         let topic = declared.name.clone();
         Some(match kind {
@@ -372,8 +375,8 @@ impl<'a> FaultGenerator<'a> {
                 FaultKind::SetConfig { topic, config }
             }
             _ => {
-                let mut brokers: Vec<u32> = (1..=plan.cluster.brokers).collect();
-                let count = declared.replication.min(plan.cluster.brokers);
+                let mut brokers: Vec<u32> = (1..=plan.machines().brokers).collect();
+                let count = declared.replication.min(plan.machines().brokers);
                 let replicas = (0..count).map(|_| brokers.remove(self.stream.below(brokers.len() as u64) as usize));
                 let replicas = replicas.collect();
                 let partition = self.stream.below(u64::from(declared.partitions)) as u32;
@@ -403,7 +406,7 @@ impl<'a> FaultGenerator<'a> {
                 self.group_requests(plan)
             }
             0..2 => (ENSEMBLE_APIS, self.broker(plan), Selector::Group("zookeepers".into())),
-            2..4 if !plan.topics.is_empty() => {
+            2..4 if !plan.topics().is_empty() => {
                 let (from, to) = self.follower_and_leader(plan);
                 (REPLICATION_APIS, from, to)
             }

@@ -75,19 +75,22 @@ fn has_subscription_by_pattern(plan: &Plan) -> bool {
 
 /// Removes the scratch topics, so that no other fault is drawn for one.
 pub(crate) fn remove_scratch_topics(plan: &mut Plan) {
-    plan.topics.retain(|topic| !topic.name.starts_with(SCRATCH_PREFIX));
+    if let Some(topics) = plan.topics_mut() {
+        topics.retain(|topic| !topic.name.starts_with(SCRATCH_PREFIX));
+    }
 }
 
 /// Declares the scratch topics that the plan's faults name.
 pub(crate) fn declare_scratch_topics(plan: &mut Plan) {
+    let Some(plan::Cluster::Kafka { machines, topics, .. }) = &mut plan.cluster else { return };
     for name in plan.faults.iter().filter_map(|fault| fault.kind.operated_topic()) {
-        if name.starts_with(SCRATCH_PREFIX) && plan.topics.iter().all(|topic| topic.name != name) {
+        if name.starts_with(SCRATCH_PREFIX) && topics.iter().all(|topic| topic.name != name) {
             // One broker may be fenced, and a topic cannot be created on fewer brokers than it has replicas.
-            let replication = plan.cluster.brokers.saturating_sub(1).clamp(1, 3);
+            let replication = machines.brokers.saturating_sub(1).clamp(1, 3);
             let mut config = Config::new(Scope::Topic);
             config.set("min.insync.replicas", plan::Value::Integer(1));
             let (name, partitions) = (name.to_owned(), SCRATCH_PARTITIONS);
-            plan.topics.push(Topic { name, partitions, replication, config, ..Topic::blank() });
+            topics.push(Topic { name, partitions, replication, config, ..Topic::blank() });
         }
     }
 }

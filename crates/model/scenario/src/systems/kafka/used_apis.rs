@@ -63,7 +63,7 @@ pub(super) fn used_apis(plan: &Plan) -> Vec<UsedApi> {
     } else {
         add_zookeeper(plan, &mut apis);
     }
-    if plan.cluster.brokers > 1 {
+    if plan.machines().brokers > 1 {
         add_between_brokers(plan, &mut apis);
     }
     let producers = plan.producers.iter().filter(|it| it.direct.is_none()).map(|it| &it.name);
@@ -75,7 +75,7 @@ pub(super) fn used_apis(plan: &Plan) -> Vec<UsedApi> {
 }
 
 fn add_kraft(plan: &Plan, apis: &mut Vec<UsedApi>) {
-    let deletes_log = profile::has_snapshots(plan) && plan.cluster.config.gives("metadata.max.retention.bytes");
+    let deletes_log = profile::has_snapshots(plan) && plan.machines().config.gives("metadata.max.retention.bytes");
     let new_replica = Cause::AnyOf(&[Cause::Fault(FaultType::Reassign), Cause::Fault(FaultType::AddPartitions)]);
     route(apis, BROKERS, "controllers")
         .add(&["Fetch"], Traffic)
@@ -83,13 +83,13 @@ fn add_kraft(plan: &Plan, apis: &mut Vec<UsedApi>) {
         .add(&["BrokerRegistration"], BROKER_RESTART)
         .add_if(profile::is_replicated(plan), &["AlterPartition"], LEADER_FAILOVER)
         .add_if(deletes_log, &["FetchSnapshot"], Cause::Failover(profile::broker))
-        .add_if(plan.cluster.log_dirs() > 1, &["AssignReplicasToDirs"], new_replica)
+        .add_if(plan.machines().log_dirs() > 1, &["AssignReplicasToDirs"], new_replica)
         // Brokers forward the requests of operators.
         .add(&["AlterPartitionReassignments"], Cause::Fault(FaultType::Reassign))
         .add(&["CreatePartitions"], Cause::Fault(FaultType::AddPartitions))
         .add(&["DeleteTopics", "CreateTopics"], Cause::Fault(FaultType::DeleteTopic))
         .add(&["ElectLeaders"], Cause::Fault(FaultType::ElectPreferred));
-    if plan.cluster.controllers > 1 {
+    if plan.machines().controllers > 1 {
         route(apis, "controllers", "controllers")
             .add(&["Fetch"], Traffic)
             .add(&["Vote", "BeginQuorumEpoch"], QUORUM_FAILOVER)
@@ -105,7 +105,7 @@ fn add_zookeeper(plan: &Plan, apis: &mut Vec<UsedApi>) {
         .add(&["getData", "multi"], LEADER_FAILOVER)
         .add(&["multi"], BROKER_RESTART)
         .add_if(profile::is_replicated(plan), &["setData"], LEADER_FAILOVER);
-    if plan.cluster.brokers > 1 {
+    if plan.machines().brokers > 1 {
         route(apis, BROKERS, BROKERS)
             .add(&["LeaderAndIsr", "UpdateMetadata"], LEADER_FAILOVER)
             .add(&["StopReplica", "ControlledShutdown"], Cause::Shutdown(profile::broker));
@@ -116,7 +116,7 @@ fn add_between_brokers(plan: &Plan, apis: &mut Vec<UsedApi>) {
     route(apis, BROKERS, BROKERS)
         .add_if(profile::is_replicated(plan), &["Fetch"], Traffic)
         .add_if(
-            profile::is_replicated(plan) && !plan.cluster.is_at_least(2, 7),
+            profile::is_replicated(plan) && !plan.machines().is_at_least(2, 7),
             &["OffsetForLeaderEpoch"],
             LEADER_FAILOVER,
         )

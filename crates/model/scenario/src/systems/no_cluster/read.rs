@@ -3,7 +3,7 @@
 use plan::diagnostic::unknown;
 use plan::events::Role;
 use plan::keys::Section;
-use plan::{Argument, Cluster, Consumer, Function, Problem, Producer, Queueing, Selector, System, Target};
+use plan::{Argument, Consumer, Function, Problem, Producer, Selector, System, Target};
 
 use super::{NoCluster, keys, needs_cluster};
 use crate::names::dialect::Naming;
@@ -78,12 +78,11 @@ impl Reading for NoCluster {
     }
 
     fn deployment(&self, reader: &mut Reader, root: &mut Table<'_>, _: bool) -> Deployment {
-        let cluster = Cluster::blank();
         let tables = root.tables("producer", &mut reader.report);
         let producers = tables.into_iter().map(|table| producer(reader, table)).collect();
         let tables = root.tables("consumer", &mut reader.report);
         let consumers = tables.into_iter().map(|table| consumer(reader, table)).collect();
-        Deployment { cluster, topics: Vec::new(), queueing: Queueing::default(), producers, consumers }
+        Deployment { cluster: None, producers, consumers }
     }
 }
 

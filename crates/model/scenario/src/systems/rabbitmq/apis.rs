@@ -34,7 +34,7 @@ pub(super) fn used_apis(plan: &Plan) -> Vec<UsedApi> {
             of_client(name, "queue.declare", Side::Request, OWNER_RECONNECTION);
         }
     }
-    let (has_peers, has_elections) = (plan.cluster.brokers > 1, count_groups(plan) > 0);
+    let (has_peers, has_elections) = (plan.machines().brokers > 1, count_groups(plan) > 0);
     let (replicates, is_consumed) = (has_peers && has_quorum_queue(plan), has_peers && !plan.consumers.is_empty());
     let between_brokers: [(bool, &[&'static str], Cause); 7] = [
         (has_peers, &["Enqueue", "Confirm"], Cause::Traffic),
@@ -44,7 +44,7 @@ pub(super) fn used_apis(plan: &Plan) -> Vec<UsedApi> {
         (has_elections, &["PreVote", "RequestVote", "LeaderChange"], ELECTION),
         (has_elections, &["TimeoutNow"], HANDOVER),
         (
-            has_peers && count_owned(plan) > 0 && !plan.queueing.is_rabbitmq_3(),
+            has_peers && count_owned(plan) > 0 && !plan.queueing().is_rabbitmq_3(),
             &["MetadataCommand"],
             OWNER_RECONNECTION,
         ),

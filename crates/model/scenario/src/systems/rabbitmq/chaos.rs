@@ -33,7 +33,7 @@ impl Generator for FaultGenerator<'_> {
 
     /// One fault in six fires while a queue recovers from an earlier fault.
     fn conditional_trigger(&mut self, plan: &Plan) -> Option<Trigger> {
-        let queues = &plan.queueing.queues;
+        let queues = &plan.queueing().queues;
         if !self.stream.one_in(6) || queues.is_empty() {
             return None;
         }
@@ -45,7 +45,7 @@ impl Generator for FaultGenerator<'_> {
             1 => format!("redelivered({queue}) >= {}", self.stream.between(1, 10)),
             _ => "leader-changed".to_owned(),
         };
-        let condition = Condition::parse(plan.system, &text, None).expect("the generated condition is valid");
+        let condition = Condition::parse(plan.system(), &text, None).expect("the generated condition is valid");
         Some(Trigger::When { condition, after: self.stream.duration(1, 5_000) })
     }
 
@@ -65,7 +65,7 @@ impl Generator for FaultGenerator<'_> {
         match (self.stream.below(8), self.queue(plan)) {
             (0..3, Some(queue)) => Selector::QueueLeader(queue.name.clone()),
             (3, Some(queue)) if queue.queue_type != QueueType::Classic => Selector::QueueFollower(queue.name.clone()),
-            (4, _) if !plan.queueing.is_rabbitmq_3() => Selector::MetadataLeader,
+            (4, _) if !plan.queueing().is_rabbitmq_3() => Selector::MetadataLeader,
             _ => self.stream.broker(plan),
         }
     }
@@ -95,7 +95,7 @@ impl Generator for FaultGenerator<'_> {
     }
 
     fn failover_time(&self, plan: &Plan, node: &Selector) -> Duration {
-        let has_raft = |name: &str| plan.queueing.queue(name).is_some_and(|it| it.queue_type == QueueType::Quorum);
+        let has_raft = |name: &str| plan.queueing().queue(name).is_some_and(|it| it.queue_type == QueueType::Quorum);
         match node {
             Selector::QueueLeader(name) if !has_raft(name) => plan::rabbitmq::net_ticktime(plan),
             _ => plan::rabbitmq::election_time(plan).min(plan::rabbitmq::net_ticktime(plan)),
@@ -104,16 +104,16 @@ impl Generator for FaultGenerator<'_> {
 
     /// A queue's leader, and then its successor, one of its followers, the leader of the metadata store or one of its consumers.
     fn related_nodes(&self, plan: &Plan, stream: &mut Stream) -> Vec<Selector> {
-        if plan.queueing.queues.is_empty() {
+        if plan.queueing().queues.is_empty() {
             return vec![stream.broker(plan), stream.broker(plan)];
         }
-        let queue = stream.pick(&plan.queueing.queues);
+        let queue = stream.pick(&plan.queueing().queues);
         let leader = Selector::QueueLeader(queue.name.clone());
         let mut others = vec![stream.broker(plan)];
         if queue.queue_type != QueueType::Classic {
             others.extend([leader.clone(), Selector::QueueFollower(queue.name.clone())]);
         }
-        others.extend((!plan.queueing.is_rabbitmq_3()).then_some(Selector::MetadataLeader));
+        others.extend((!plan.queueing().is_rabbitmq_3()).then_some(Selector::MetadataLeader));
         let consumers = plan.consumers.iter().filter(|it| it.topics.contains(&queue.name));
         others.extend(consumers.map(|it| plan::queue::events::any_of(&it.name)));
         vec![leader, stream.pick(&others).clone(), stream.pick(&others).clone()]
@@ -126,7 +126,7 @@ impl<'a> FaultGenerator<'a> {
     }
 
     fn queue<'p>(&mut self, plan: &'p Plan) -> Option<&'p Queue> {
-        let queues = &plan.queueing.queues;
+        let queues = &plan.queueing().queues;
         match self.trigger_queue {
             Some(index) => queues.get(index),
             None => (!queues.is_empty()).then(|| self.stream.pick(queues)),
@@ -174,7 +174,7 @@ impl<'a> FaultGenerator<'a> {
     /// Draws a consumer. One that `gets_member` must not own an exclusive queue, which only one node can use.
     fn consumer(&mut self, plan: &Plan, gets_member: bool) -> Option<Selector> {
         let is_exclusive =
-            |name: &String| plan.queueing.queues.iter().any(|it| it.exclusive && it.owner.as_ref() == Some(name));
+            |name: &String| plan.queueing().queues.iter().any(|it| it.exclusive && it.owner.as_ref() == Some(name));
         let names = plan.consumers.iter().map(|consumer| &consumer.name);
         let names: Vec<&String> = names.filter(|name| !(gets_member && is_exclusive(name))).collect();
         (!names.is_empty()).then(|| Selector::Group((*self.stream.pick(&names)).clone()))

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use plan::rabbitmq::{PlanDefinitions, qualified_name};
 use plan::tables::cluster::rabbitmq;
 use plan::tables::queue::routing::STANDARD_EXCHANGES;
-use plan::{Cluster, Consumer, ExchangeType, Problem, QueueType, Queueing, Size, limits};
+use plan::{Consumer, ExchangeType, Machines, Problem, QueueType, Queueing, Size, limits};
 use rabbitmq_definitions::{Definitions, Kind, Version, VirtualHostEntry, table_to_json};
 
 use super::{arguments, policies};
@@ -58,14 +58,14 @@ impl Source {
     }
 }
 
-/// Reads `[[policy]]`, checks the file's references, and declares its names. Returns the span for later errors.
+/// Reads `[[policy]]`, checks the file's references, and declares its names. Also returns the span for later errors.
 pub(super) fn declare(
     reader: &mut Reader,
     root: &mut Table<'_>,
     mut source: Source,
-    cluster: &Cluster,
+    cluster: &Machines,
     version: Version,
-) -> Span {
+) -> (PlanDefinitions, Span) {
     let ([.., default_vhost], users) = (cluster.amqp_login(), cluster.amqp_users(&reader.plan.users));
     let checked = check_size(&source.definitions).and_then(|()| check(&source.definitions, &default_vhost, &users));
     reader.report.check(source.span, checked.map_err(|reason| source.problem(&reason)));
@@ -83,8 +83,7 @@ pub(super) fn declare(
         reader.names.exchanges.extend(STANDARD_EXCHANGES.map(|(local, it)| (name(&vhost.name, local), it)));
         reader.names.vhosts.push(vhost.name.clone());
     }
-    reader.plan.definitions = PlanDefinitions::new(source.definitions, &default_vhost);
-    source.span
+    (PlanDefinitions::new(source.definitions, &default_vhost), source.span)
 }
 
 fn check_size(definitions: &Definitions) -> Result<(), String> {
@@ -163,8 +162,14 @@ fn check(definitions: &Definitions, default_vhost: &str, users: &[(String, Strin
 }
 
 /// Checks that the scenario's routes stay in the default virtual host, and each built-in consumer in one virtual host.
-pub(super) fn check_tables(reader: &mut Reader, span: Span, queueing: &Queueing, consumers: &[Consumer]) {
-    let vhost_of = |name| reader.plan.definitions.split(name).0;
+pub(super) fn check_tables(
+    reader: &mut Reader,
+    span: Span,
+    definitions: &PlanDefinitions,
+    queueing: &Queueing,
+    consumers: &[Consumer],
+) {
+    let vhost_of = |name| definitions.split(name).0;
     let ends = queueing.bindings.iter().flat_map(|binding| [&binding.exchange, &binding.destination]);
     let mut problems = Vec::new();
     let mut targets = ends.chain(queueing.exchanges.iter().flat_map(|exchange| &exchange.alternate));

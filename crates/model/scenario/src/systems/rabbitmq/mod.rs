@@ -18,7 +18,7 @@ use plan::{Duration, Plan};
 
 /// The heartbeat timeout of each service; zero for none.
 fn heartbeats(plan: &Plan) -> impl Iterator<Item = Duration> {
-    let proposed = (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id).integer("heartbeat"));
+    let proposed = (1..=plan.machines().brokers).map(|id| plan.machines().broker_config(id).integer("heartbeat"));
     let proposed = Duration::from_secs(proposed.max().unwrap_or(0).unsigned_abs());
     let (publishers, subscribers) =
         (plan.producers.iter().flat_map(|it| &it.publisher), plan.consumers.iter().flat_map(|it| &it.subscriber));

@@ -3,7 +3,7 @@
 use plan::rabbitmq::VERSIONS;
 use plan::tables::cluster::rabbitmq;
 use plan::tables::queue::topology::rabbitmq_queue;
-use plan::{Problem, Queue, QueueType, Queueing};
+use plan::{Cluster, Problem, Queue, QueueType, Queueing};
 
 use super::{arguments, definitions};
 use crate::read::dialect::Deployment;
@@ -21,8 +21,8 @@ pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>) -> Deploymen
     let is_version_3 = queueing.is_rabbitmq_3();
     reader.names.has_metadata_leader = !is_version_3;
     let source = definitions::read(reader, &mut table, queueing.rabbitmq_version());
-    let cluster = cluster(reader, table, default_brokers);
-    let span = definitions::declare(reader, root, source, &cluster, queueing.rabbitmq_version());
+    let machines = cluster(reader, table, default_brokers);
+    let (definitions, span) = definitions::declare(reader, root, source, &machines, queueing.rabbitmq_version());
     queueing.exchanges = topology::exchanges(reader, root);
     queueing.queues = topology::queues(reader, root, &|reader, table, queue| {
         check_type(reader, table, queue, is_version_3);
@@ -35,8 +35,8 @@ pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>) -> Deploymen
     });
     queueing.bindings = topology::bindings(reader, root);
     let (producers, consumers) = clients::services(reader, root, &queueing);
-    definitions::check_tables(reader, span, &queueing, &consumers);
-    Deployment { cluster, topics: Vec::new(), queueing, producers, consumers }
+    definitions::check_tables(reader, span, &definitions, &queueing, &consumers);
+    Deployment { cluster: Some(Cluster::RabbitMq { machines, queueing, definitions }), producers, consumers }
 }
 
 fn version(reader: &mut Reader, cluster: &mut Table<'_>) -> &'static str {

@@ -28,10 +28,13 @@ fn draw_nodes(_: &Plan, draw: &mut Draw<'_>) {
 
 /// Draws the broker that holds or first leads each queue.
 fn draw_layout(plan: &Plan, draw: &mut Draw<'_>) {
-    for queue in
-        plan.queueing.queues.iter().filter(|it| it.owner.is_none() && !plan.definitions.has_entry("queue", &it.name))
+    for queue in plan
+        .queueing()
+        .queues
+        .iter()
+        .filter(|it| it.owner.is_none() && !plan.definitions().has_entry("queue", &it.name))
     {
-        let leader = draw.stream.between(1, plan.cluster.brokers.into());
+        let leader = draw.stream.between(1, plan.machines().brokers.into());
         draw.choice().set(format!("queue.{}.leader", queue.name), leader);
     }
 }
@@ -39,8 +42,8 @@ fn draw_layout(plan: &Plan, draw: &mut Draw<'_>) {
 /// In half of the cases, connects all nodes of a service to one broker first.
 fn draw_broker_order(plan: &Plan, draw: &mut Draw<'_>) {
     for path in swarm::services(plan) {
-        let mut order: Vec<u32> = (1..=plan.cluster.brokers).collect();
-        order.rotate_left(draw.stream.below(plan.cluster.brokers.into()) as usize);
+        let mut order: Vec<u32> = (1..=plan.machines().brokers).collect();
+        order.rotate_left(draw.stream.below(plan.machines().brokers.into()) as usize);
         if draw.stream.one_in(2) {
             draw.choice().set(format!("{path}.brokers"), format!("{order:?}"));
         }
@@ -52,7 +55,7 @@ fn draw_timeouts(plan: &Plan, draw: &mut Draw<'_>) {
     draw_seconds(draw, cluster("net_ticktime"), 4, 30);
     draw_seconds(draw, cluster("heartbeat"), 3, 30);
     draw.duration(cluster("raft.adaptive_failure_detector.poll_interval"), 500, 5_000);
-    if plan.queueing.queues.iter().any(|queue| queue.text(DEAD_LETTER_STRATEGY) == Some("at-least-once")) {
+    if plan.queueing().queues.iter().any(|queue| queue.text(DEAD_LETTER_STRATEGY) == Some("at-least-once")) {
         draw.duration(cluster(DEAD_LETTER_RETRY), 2_000, 15_000);
     }
 }
@@ -64,7 +67,7 @@ fn derive_settle(plan: &Plan, draw: &mut Draw<'_>) {
     // Without heartbeats, a client waits for TCP's next retransmission.
     let reconnect = if super::heartbeats(plan).any(|it| it == Duration::ZERO) { 120_000 } else { 3 * heartbeat };
     // Only a change of the metadata replaces a consumer's queue, and a deposed leader may hold that for `khepri_default_timeout`.
-    let has_owned_queues = plan.queueing.queues.iter().any(|queue| queue.owner.is_some());
+    let has_owned_queues = plan.queueing().queues.iter().any(|queue| queue.owner.is_some());
     let metadata = if has_owned_queues { 30_000 } else { 0 };
     swarm::propose_settle(plan, draw, Duration::from_millis(reconnect.min(120_000).max(tick * 3 / 2).max(metadata)));
 }

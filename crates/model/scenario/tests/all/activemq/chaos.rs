@@ -22,7 +22,7 @@ fn every_kind_is_drawn_and_the_plans_round_trip() {
     let plans = plans(&format!("kinds = '8..12'\ncorrelated = true\nweights = {{ {} }}", weights.join(", ")));
     plans.iter().for_each(assert_round_trips);
     assert_eq!(faults(&plans).map(|fault| fault.kind.name()).collect::<BTreeSet<_>>(), kinds);
-    assert!(plans.iter().any(|plan| plan.queueing.subscriptions.values().any(|it| it.is_added)));
+    assert!(plans.iter().any(|plan| plan.queueing().subscriptions.values().any(|it| it.is_added)));
 }
 
 #[test]

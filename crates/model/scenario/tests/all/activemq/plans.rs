@@ -9,13 +9,13 @@ use super::{fault, parse, plan};
 use crate::support::assert_round_trips;
 
 fn route<'p>(plan: &'p Plan, topic: &str, shelf: &str) -> Vec<&'p str> {
-    plan.queueing.route(topic, "", &BTreeMap::from([("shelf".into(), shelf.into())])).into_iter().collect()
+    plan.queueing().route(topic, "", &BTreeMap::from([("shelf".into(), shelf.into())])).into_iter().collect()
 }
 
 #[test]
 fn the_defaults_are_amqp_clients_persistent_messages_and_durable_subscriptions() {
     let plan = plan("", &[]);
-    let queueing = &plan.queueing;
+    let queueing = plan.queueing();
     assert_eq!(plan.nodes(), ["broker-1", "broker-2", "store-1", "shop-0", "till-0", "mailer-0", "audit-0"]);
     let queues: Vec<&str> = queueing.queues.iter().map(|queue| queue.name.as_str()).collect();
     assert_eq!(queues, ["mail", "audit-0:orders", DEAD_LETTER_QUEUE]);
@@ -53,7 +53,7 @@ fn each_node_has_its_own_subscription_even_if_a_fault_adds_it() {
     let add = fault("kind = 'add-member'; consumer = 'audit'");
     let plan = plan(&add, &["consumer.audit.count=2", "expect.never=['depth(audit-2:orders) > 9']"]);
     assert_eq!(route(&plan, "orders", "s0"), ["audit-0:orders", "audit-1:orders", "audit-2:orders"]);
-    let added: Vec<bool> = plan.queueing.subscriptions.values().map(|it| it.is_added).collect();
+    let added: Vec<bool> = plan.queueing().subscriptions.values().map(|it| it.is_added).collect();
     assert_eq!(added, [false, false, true]);
     assert_eq!(plan.sources_of("audit", 1), [Source { queue: "audit-1:orders", topic: Some("orders") }]);
     assert_eq!(plan.sources_of("mailer", 0), [Source { queue: "mail", topic: None }]);
@@ -90,7 +90,7 @@ fn the_dead_letter_queue_can_be_read_and_may_be_declared() {
     let reader = "[[consumer]]\nname = 'replay'\nqueues = ['ActiveMQ.DLQ']\n";
     let implicit = plan(reader, &["expect.never=['depth(ActiveMQ.DLQ) > 0', 'dead-letters(mail) > 0']"]);
     assert_eq!(odradek_scenario::warnings(&implicit), []);
-    assert_eq!(plan(&format!("{reader}[[queue]]\nname = 'ActiveMQ.DLQ'\n"), &[]).queueing, implicit.queueing);
+    assert_eq!(plan(&format!("{reader}[[queue]]\nname = 'ActiveMQ.DLQ'\n"), &[]).queueing(), implicit.queueing());
 }
 
 #[test]

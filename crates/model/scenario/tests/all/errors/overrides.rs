@@ -24,10 +24,10 @@ fn set_changes_a_scenario_by_path() {
         "expect.eventually.0.within=45s",
     ])
     .expect("all of these fit");
-    assert_eq!((plan.topics[0].partitions, plan.cluster.brokers), (6, 5));
+    assert_eq!((plan.topics()[0].partitions, plan.machines().brokers), (6, 5));
     assert_eq!(plan.producers[0].config.text("acks").as_deref(), Some("1"));
-    assert_eq!(plan.topics[0].config.integer("min.insync.replicas"), 1);
-    assert_eq!(plan.cluster.config.duration("replica.lag.time.max.ms").millis(), 2_000);
+    assert_eq!(plan.topics()[0].config.integer("min.insync.replicas"), 1);
+    assert_eq!(plan.machines().config.duration("replica.lag.time.max.ms").millis(), 2_000);
     assert_eq!(plan.faults[0].kind.lasts().map(|lasts| lasts.millis()), Some(8_000));
     assert_eq!(plan.expect.eventually[0].within.millis(), 45_000);
 }
@@ -125,16 +125,20 @@ fn a_variant_overrides_control_and_chaos_and_set_overrides_the_variant() {
         assert_eq!(scenario.variant(), variant);
         scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}"))
     };
-    let min = |plan: &Plan| plan.topics[0].config.integer("min.insync.replicas");
+    let min = |plan: &Plan| plan.topics()[0].config.integer("min.insync.replicas");
     let base = plan(None, &[], false);
-    assert_eq!((base.topics[0].partitions, min(&base), base.expect.violation.len()), (3, 3, 0), "what is drawn counts");
+    assert_eq!(
+        (base.topics()[0].partitions, min(&base), base.expect.violation.len()),
+        (3, 3, 0),
+        "what is drawn counts"
+    );
     let loose = plan(Some("loose"), &[], false);
-    assert_eq!((loose.topics[0].partitions, min(&loose)), (5, 1), "a variant wins over what is drawn");
+    assert_eq!((loose.topics()[0].partitions, min(&loose)), (5, 1), "a variant wins over what is drawn");
     assert_eq!(loose.expect.violation, ["lost-write"]);
     assert_eq!(loose.producers[0].config.text("acks").as_deref(), Some("1"));
     let set = plan(Some("loose"), &["topic.orders.partitions=7"], false);
-    assert_eq!(set.topics[0].partitions, 7, "--set wins over a variant");
+    assert_eq!(set.topics()[0].partitions, 7, "--set wins over a variant");
     let control = plan(Some("loose"), &[], true);
-    assert_eq!((control.cluster.brokers, control.topics[0].partitions), (4, 5), "a variant wins over [control]");
+    assert_eq!((control.machines().brokers, control.topics()[0].partitions), (4, 5), "a variant wins over [control]");
     assert!(control.expect.violation.is_empty(), "--without-flaws expects no violation");
 }

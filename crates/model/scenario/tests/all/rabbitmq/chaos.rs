@@ -58,9 +58,9 @@ fn vary_draws_queue_types_arguments_and_whole_seconds() {
                 'cluster.config.net_ticktime' = '5s..60s', 'consumer.mailer.heartbeat' = '1s..30s' }";
     let plans = plans(vary, &[]);
     for queue_type in [QueueType::Quorum, QueueType::Classic] {
-        assert!(plans.iter().any(|plan| plan.queueing.queues[0].queue_type == queue_type));
+        assert!(plans.iter().any(|plan| plan.queueing().queues[0].queue_type == queue_type));
     }
     let distinct = |value: fn(&Plan) -> Option<i64>| plans.iter().filter_map(value).collect::<BTreeSet<_>>().len();
-    assert!(distinct(|plan| plan.queueing.queues[1].integer("x-message-ttl")) > 10);
-    assert!(distinct(|plan| Some(plan.cluster.config.integer("net_ticktime"))) > 10);
+    assert!(distinct(|plan| plan.queueing().queues[1].integer("x-message-ttl")) > 10);
+    assert!(distinct(|plan| Some(plan.machines().config.integer("net_ticktime"))) > 10);
 }

@@ -27,7 +27,7 @@ fn policy(name: &str, keys: &str) -> String {
 fn a_queue_has_the_effect_of_its_policy_and_is_declared_without_it() {
     let limits = policy("p", "pattern = '^mail$'; definition = { max-length = 3, message-ttl = '2s' }");
     let plan = plan(&limits, &["queue.mail.arguments.x-max-length=9"]);
-    let (effective, declared) = (&plan.queueing.queues[0], &plan.declared_topology().queues[0]);
+    let (effective, declared) = (&plan.queueing().queues[0], &plan.declared_topology().queues[0]);
     assert_eq!([effective.integer("x-max-length"), effective.integer("x-message-ttl")], [Some(3), Some(2_000)]);
     assert_eq!([declared.integer("x-max-length"), declared.integer("x-message-ttl")], [Some(9), None]);
     assert_eq!(odradek_scenario::warnings(&plan), []);
@@ -46,7 +46,7 @@ fn the_example_of_every_key_of_a_policy_round_trips() {
 fn a_policy_mirrors_a_classic_queue_in_version_3() {
     let mirrors = policy("ha", "pattern = ''; definition = { ha-mode = 'nodes', ha-params = ['a', 'b'] }");
     let plan = plan(&mirrors, &["cluster.version='3.10'"]);
-    let types: Vec<_> = plan.queueing.queues.iter().map(|queue| queue.queue_type).collect();
+    let types: Vec<_> = plan.queueing().queues.iter().map(|queue| queue.queue_type).collect();
     assert_eq!(types, [QueueType::Quorum, QueueType::Mirrored]);
     assert_round_trips(&plan);
 }
@@ -57,11 +57,11 @@ fn the_entities_of_an_export_can_be_named_and_are_routed_in_their_virtual_hosts(
         "[[producer]]\nname = 'web'\nexchange = 'shop/carts'\nrouting_key = 'new'\nrate = '1/s'\n\
          [[consumer]]\nname = 'till'\nqueues = ['shop/dead']",
     );
-    let route = |exchange, key| Vec::from_iter(plan.queueing.route(exchange, key, &BTreeMap::new()));
+    let route = |exchange, key| Vec::from_iter(plan.queueing().route(exchange, key, &BTreeMap::new()));
     assert_eq!([route("shop/carts", "new"), route("shop/", "dead")], [["shop/carts"], ["shop/dead"]]);
     // A policy gives these two an alternate exchange.
     assert_eq!([route("orders", "other"), route("amq.direct", "")], [["dead"], ["dead"]]);
-    assert_eq!(plan.queueing.queue("shop/carts").unwrap().text("x-dead-letter-exchange"), Some("shop/dlx"));
+    assert_eq!(plan.queueing().queue("shop/carts").unwrap().text("x-dead-letter-exchange"), Some("shop/dlx"));
     assert_eq!(summarize(&odradek_scenario::warnings(&plan)), [""; 0]);
     assert_round_trips(&plan);
     let mut again = plan.clone();
@@ -78,7 +78,7 @@ fn the_plan_for_a_trace_has_no_password_or_hash_of_the_file() {
         assert!(plan.to_toml().contains(secret) && !header.contains(secret) && !format!("{plan:?}").contains(secret));
         assert!(!plan.masker().hide(format!("login {secret}")).contains(secret));
     }
-    assert_eq!(odradek_scenario::parse_plan("header", &header).unwrap().queueing, plan.queueing);
+    assert_eq!(odradek_scenario::parse_plan("header", &header).unwrap().queueing(), plan.queueing());
 }
 
 #[test]

@@ -11,7 +11,7 @@ use crate::support::assert_round_trips;
 #[test]
 fn the_defaults_are_a_quorum_queue_confirms_and_acks_after_processing() {
     let plan = plan("", &[]);
-    let (queue, queueing) = (&plan.queueing.queues[0], &plan.queueing);
+    let (queue, queueing) = (&plan.queueing().queues[0], plan.queueing());
     assert_eq!(
         (queueing.version.as_str(), queue.queue_type, queue.durable, queue.leader),
         ("4.2", QueueType::Quorum, true, 1)
@@ -68,7 +68,7 @@ fn the_example_of_every_argument_is_accepted_by_its_queue_types() {
             let example = format!("queue.mail.arguments.{}={}", argument.name, argument.example);
             let queue_type = format!("queue.mail.type={}", queue_type.name());
             let plan = plan("", &["queue.mail.arguments.x-dead-letter-exchange=''", &queue_type, &example]);
-            assert!(plan.queueing.queues[0].arguments.contains_key(argument.name));
+            assert!(plan.queueing().queues[0].arguments.contains_key(argument.name));
             assert_round_trips(&plan);
         }
     }
@@ -81,9 +81,9 @@ fn times_and_sizes_become_numbers_in_the_brokers_units() {
     let config = "cluster.config={ net_ticktime = '2m', consumer_timeout = '3s', heartbeat = 5 }";
     let plan = plan("", &[arguments, config, "cluster.broker=[{ id = 2, config = { heartbeat = '9s' } }]"]);
     let numbers =
-        ["x-message-ttl", "x-expires", "x-max-length-bytes"].map(|name| plan.queueing.queues[1].integer(name));
+        ["x-message-ttl", "x-expires", "x-max-length-bytes"].map(|name| plan.queueing().queues[1].integer(name));
     assert_eq!(numbers, [Some(5_000), Some(7_000), Some(1_024)]);
-    let settings = |id| plan.cluster.broker_settings(id).into_iter().map(|(name, value)| format!("{name}={value}"));
+    let settings = |id| plan.machines().broker_settings(id).into_iter().map(|(name, value)| format!("{name}={value}"));
     assert!(settings(1).eq(["consumer_timeout=3000", "heartbeat=5", "net_ticktime=120"]));
     assert!(settings(2).eq(["consumer_timeout=3000", "heartbeat=9", "net_ticktime=120"]));
     assert_round_trips(&plan);
@@ -95,8 +95,8 @@ fn a_variant_selects_version_3_without_quotes() {
         format!("{MAIL}[[variant]]\nname = 'old'\nset = {{ cluster.version = 3.10, queue.mail.type = 'mirrored' }}");
     let options = Options { variant: Some("old".into()), ..Options::default() };
     let plan = Scenario::parse("f.toml", &text, &options).unwrap().resolve(1, None).unwrap();
-    assert!(plan.queueing.is_rabbitmq_3());
-    assert_eq!(plan.queueing.queues[0].queue_type, QueueType::Mirrored);
+    assert!(plan.queueing().is_rabbitmq_3());
+    assert_eq!(plan.queueing().queues[0].queue_type, QueueType::Mirrored);
     assert_round_trips(&plan);
 }
 
@@ -117,7 +117,7 @@ fn messages_are_routed_through_bindings_alternates_and_cycles() {
     let plan = plan(routes, &["exchange.orders.alternate=amq.fanout"]);
     let route = |key, b: &str| {
         let headers = BTreeMap::from([("b".to_owned(), b.to_owned())]);
-        plan.queueing.route("orders", key, &headers).into_iter().collect::<Vec<_>>()
+        plan.queueing().route("orders", key, &headers).into_iter().collect::<Vec<_>>()
     };
     assert_eq!(route("order.eu", "2"), ["mail", "mail.retry"]);
     assert_eq!(route("order.eu", "3"), ["mail"]);

@@ -77,7 +77,7 @@ impl System for ActiveMqSystem {
         machines: &Arc<Machines>,
         RealPlan { plan, first_starts, .. }: &RealPlan,
     ) {
-        for standby in (2..=plan.cluster.brokers as i32).map(trace::broker_name) {
+        for standby in (2..=plan.machines().brokers as i32).map(trace::broker_name) {
             let at = first_starts.get(&standby).copied().unwrap_or(0);
             world.spawn(startup::release_standby(world.clone(), machines.clone(), standby, at));
         }

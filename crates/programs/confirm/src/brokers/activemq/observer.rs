@@ -16,7 +16,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Starts the task, which polls until the run ends.
 pub fn start(world: &RealWorld, machines: &Arc<Machines>, plan: &Plan) {
     let (mut observer, machines, recorder) = (Observer::new(plan), machines.clone(), world.clone());
-    let brokers: Vec<Name> = (1..=plan.cluster.brokers as i32).map(broker_name).collect();
+    let brokers: Vec<Name> = (1..=plan.machines().brokers as i32).map(broker_name).collect();
     world.spawn(async move {
         loop {
             // The nodes are registered after this task is spawned.

@@ -18,7 +18,7 @@ const SHORT_CUT: u64 = 6_200_000_000;
 /// If there are too many.
 pub fn check(plan: &Plan) -> Result<(), ConfirmError> {
     match BrokerList::CAPACITY {
-        limit if plan.cluster.brokers as usize > limit => Err(ConfirmError::Mismatch(format!(
+        limit if plan.machines().brokers as usize > limit => Err(ConfirmError::Mismatch(format!(
             "a real run can have at most {limit} ActiveMQ brokers: lower cluster.brokers"
         ))),
         _ => Ok(()),
@@ -86,7 +86,7 @@ fn duration(id: &str, events: &[Event]) -> Option<u64> {
 
 /// Changes the plan to one that the release can run, and returns the parts that are left out.
 pub fn adapt(plan: &mut Plan, release: &ActiveMq) -> Vec<Obstacle> {
-    let (mut obstacles, planned) = (Vec::new(), &plan.queueing.version);
+    let (mut obstacles, planned) = (Vec::new(), &plan.queueing().version);
     if !release.version.starts_with(&format!("{planned}.")) {
         let reason = format!("the simulated brokers behave like {planned}: name such a release with --activemq DIR");
         obstacles.push(Obstacle::new(format!("version {}", release.version), reason));

@@ -59,7 +59,7 @@ pub fn random_difference(plan: &Plan, simulated: &[Event], real: &[Event]) -> Op
         let (our_broker, broker) = (ours.broker, theirs.broker);
         if our_broker != broker {
             let was_close = ours.standby_wait.is_some_and(|wait| wait < CLOSE_TRY);
-            let was_race = ours.is_restarted || was_close || plan.cluster.brokers > 2;
+            let was_race = ours.is_restarted || was_close || plan.machines().brokers > 2;
             return was_race
                 .then(|| format!("{our_broker} got it first in the simulation, and {broker} in the real run"));
         }

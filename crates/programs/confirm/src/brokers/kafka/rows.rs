@@ -35,7 +35,7 @@ pub fn rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
 /// One row for each partition of a user topic.
 fn leader_rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
     let mut rows = Vec::new();
-    for topic in plan.topics.iter().filter(|topic| !topic.is_internal()) {
+    for topic in plan.topics().iter().filter(|topic| !topic.is_internal()) {
         let leaders_of = |outcome: &Outcome| leaders(&outcome.events, &topic.name);
         let (ours, theirs) = (leaders_of(ours), leaders_of(theirs));
         for partition in ours.keys().chain(theirs.keys()).collect::<BTreeSet<_>>() {

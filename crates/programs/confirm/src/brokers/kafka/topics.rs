@@ -10,7 +10,7 @@ use crate::plan::kafka::InternalTopic;
 
 /// Gives each topic without an explicit assignment the one that the simulated controller chose.
 pub fn pin_assignments(plan: &mut Plan, events: &[Event]) {
-    for topic in plan.topics.iter_mut().filter(|topic| topic.assignment.is_none()) {
+    for topic in plan.topics_mut().into_iter().flatten().filter(|topic| topic.assignment.is_none()) {
         let mut assignment = assignment(events, &topic.name);
         // A fault may have added partitions.
         assignment.truncate(topic.partitions as usize);
@@ -33,7 +33,7 @@ fn assignment(events: &[Event], topic: &str) -> Vec<Vec<u32>> {
 
 /// The internal topics that the simulated brokers created during the warm-up.
 pub fn internal_topics(plan: &Plan, events: &[Event]) -> Vec<InternalTopic> {
-    let config = plan.cluster.broker_config(1);
+    let config = plan.machines().broker_config(1);
     let number = |name: &str| config.integer(name).to_string();
     let offsets =
         vec![("compression.type", "producer".into()), ("segment.bytes", number("offsets.topic.segment.bytes"))];
@@ -55,7 +55,7 @@ pub fn internal_topics(plan: &Plan, events: &[Event]) -> Vec<InternalTopic> {
         (SHARE_STATE_TOPIC, "delete", share_state),
     ] {
         let assignment = assignment(warmup(events), name);
-        if !assignment.is_empty() && plan.topics.iter().all(|declared| declared.name != name) {
+        if !assignment.is_empty() && plan.topics().iter().all(|declared| declared.name != name) {
             configs.push(("cleanup.policy", policy.into()));
             topics.push(InternalTopic { name, assignment, configs });
         }
@@ -68,7 +68,7 @@ pub fn declare_internal_topics(plan: &mut Plan, events: &[Event]) {
     for InternalTopic { name, assignment, configs } in internal_topics(plan, events) {
         let (partitions, replication) = (assignment.len() as u32, assignment[0].len() as u32);
         let config = Config::new(Scope::Topic);
-        plan.topics.push(Topic {
+        plan.topics_mut().expect("the plan is for Kafka").push(Topic {
             name: name.to_owned(),
             partitions,
             replication,

@@ -16,7 +16,7 @@ pub fn random_differences(plan: &Plan, simulated: &Outcome, real: &Outcome, labe
     let [ours, theirs] = [simulated, real].map(|run| late_broker(&run.events, is_serving));
     let mut differences = slow_machine(plan, simulated, real, theirs.filter(|_| ours.is_none()), labels);
     differences.extend(
-        plan.queueing.queues.iter().filter_map(|queue| other_winner(&queue.name, &simulated.events, &real.events)),
+        plan.queueing().queues.iter().filter_map(|queue| other_winner(&queue.name, &simulated.events, &real.events)),
     );
     differences
 }
@@ -31,7 +31,7 @@ pub fn slow_machine(
 ) -> Vec<Obstacle> {
     let mut differences = Vec::new();
     if [simulated, real].map(|run| warmup(&run.events).iter().any(is_confirm)) == [true, false] {
-        let (product, confirmed) = (plan.system.title(), labels.confirmed);
+        let (product, confirmed) = (plan.system().title(), labels.confirmed);
         let reason = format!("real {product} {confirmed} no message before the faults began: make it longer");
         let reason = remedy_for_slowness(plan, &reason);
         differences.push(Obstacle::new("phases.warmup", reason));

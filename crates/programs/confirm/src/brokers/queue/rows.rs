@@ -61,7 +61,7 @@ pub(super) fn pauses(plan: &Plan, ours: &Outcome, theirs: &Outcome, labels: &Lab
         pauses.push(Pause::new(what, runs, &|events| confirm_pause(plan, events, &[producer])));
     }
     // Dead letters arrive at random times, so a queue without a producer has no such row.
-    for queue in plan.queueing.queues.iter().filter(|queue| !producers_of(&queue.name).is_empty()) {
+    for queue in plan.queueing().queues.iter().filter(|queue| !producers_of(&queue.name).is_empty()) {
         let what = format!("{}: longest pause of deliveries", queue.name);
         pauses.push(Pause::new(what, runs, &|events| delivery_pause(events, &queue.name)));
     }
@@ -83,7 +83,7 @@ fn count_rows(plan: &Plan, ours: &Outcome, theirs: &Outcome, labels: &Labels) ->
         count_row("failed", a.failed, b.failed),
         count_row("of unknown outcome", a.unknown, b.unknown),
     ];
-    for Queue { name, .. } in &plan.queueing.queues {
+    for Queue { name, .. } in &plan.queueing().queues {
         let [ours, theirs] = [ours, theirs].map(|run| measure::left_in(&run.events, name));
         rows.push(strict_count_row(&format!("{name}: messages at the end"), ours, theirs));
     }

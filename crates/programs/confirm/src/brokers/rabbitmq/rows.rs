@@ -14,7 +14,7 @@ const DEFAULT_DELIVERY_LIMIT: i64 = 20;
 
 /// All rows of a plan.
 pub fn rows(plan: &Plan, ours: &Outcome, theirs: &Outcome) -> Vec<Row> {
-    let (queues, runs) = (&plan.queueing.queues, [&*ours.events, &*theirs.events]);
+    let (queues, runs) = (&plan.queueing().queues, [&*ours.events, &*theirs.events]);
     let mut rows: Vec<Row> = queues.iter().map(|queue| leader_row(queue, runs)).collect();
     rows.extend(client_rows(plan, ours, theirs, &LABELS));
     rows.extend(queues.iter().filter_map(|queue| delivery_limit_row(plan, queue, runs)));
@@ -34,7 +34,7 @@ fn leader_row(queue: &Queue, runs: [&[Event]; 2]) -> Row {
 
 /// The deliveries of the most repeated message, if either run reached the queue's delivery limit. A limit has no tolerance.
 fn delivery_limit_row(plan: &Plan, queue: &Queue, runs: [&[Event]; 2]) -> Option<Row> {
-    let has_default = queue.queue_type == QueueType::Quorum && !plan.queueing.is_rabbitmq_3();
+    let has_default = queue.queue_type == QueueType::Quorum && !plan.queueing().is_rabbitmq_3();
     let limit =
         u64::try_from(queue.integer("x-delivery-limit").or(has_default.then_some(DEFAULT_DELIVERY_LIMIT))?).ok()?;
     let [ours, theirs] = runs.map(|events| measure::most_deliveries(events, &queue.name));

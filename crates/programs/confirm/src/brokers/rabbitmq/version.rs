@@ -18,19 +18,19 @@ const MACHINE_LIMITS: [(&str, &str); 2] = [
 /// # Errors
 /// If the plan needs another release, or has more brokers than events can list.
 pub fn check(plan: &Plan, release: &RabbitMq) -> Result<(), ConfirmError> {
-    let (planned, installed) = (&plan.queueing.version, &release.version);
-    if plan.cluster.brokers as usize > BrokerList::CAPACITY {
+    let (planned, installed) = (&plan.queueing().version, &release.version);
+    if plan.machines().brokers as usize > BrokerList::CAPACITY {
         let limit = BrokerList::CAPACITY;
         return Err(ConfirmError::Mismatch(format!(
             "a real RabbitMQ cluster can have at most {limit} brokers: lower cluster.brokers"
         )));
     }
-    if !plan.definitions.is_empty() || !plan.users.is_empty() {
+    if !plan.definitions().is_empty() || !plan.users.is_empty() {
         return Err(ConfirmError::Mismatch(
             "a run in real time does not apply `definitions`, `vhosts`, [[policy]] or [[user]]: add --simulated".into(),
         ));
     }
-    if planned == release.series() || (plan.queueing.is_rabbitmq_3() && installed.starts_with("4.")) {
+    if planned == release.series() || (plan.queueing().is_rabbitmq_3() && installed.starts_with("4.")) {
         return Ok(());
     }
     let alternative = if release.series() == "3.10" { ", or add --set 'cluster.version=\"3.10\"'" } else { "" };
@@ -48,22 +48,23 @@ pub fn is_applied(setting: &str) -> bool {
 /// Changes the plan to one that the release can run, and returns the parts that are left out.
 pub fn adapt(plan: &mut Plan, release: &RabbitMq) -> Vec<Obstacle> {
     let mut obstacles = Vec::new();
-    if plan.queueing.version != release.series() {
-        let planned = std::mem::replace(&mut plan.queueing.version, release.series().to_owned());
+    let queueing = plan.queueing_mut().expect("the plan is for RabbitMQ");
+    if queueing.version != release.series() {
+        let planned = std::mem::replace(&mut queueing.version, release.series().to_owned());
         let reason = format!(
             "RabbitMQ {} behaves differently: name a release of {planned} with --rabbitmq DIR",
             release.version
         );
         obstacles.push(Obstacle::new(format!("version {planned}"), reason));
     }
-    for queue in plan.queueing.queues.iter_mut().filter(|queue| queue.queue_type == QueueType::Mirrored) {
+    for queue in queueing.queues.iter_mut().filter(|queue| queue.queue_type == QueueType::Mirrored) {
         queue.queue_type = QueueType::Classic;
         obstacles.push(Obstacle::new(
             format!("mirrors of {}", queue.name),
             "the real queue is a classic one without mirrors",
         ));
     }
-    let settings: Vec<_> = (1..=plan.cluster.brokers).flat_map(|id| plan.cluster.broker_settings(id)).collect();
+    let settings: Vec<_> = (1..=plan.machines().brokers).flat_map(|id| plan.machines().broker_settings(id)).collect();
     let limits = MACHINE_LIMITS.iter().filter(|(limit, _)| settings.iter().any(|(name, _)| name == limit));
     obstacles.extend(limits.map(|(name, reason)| Obstacle::new(format!("setting {name}"), *reason)));
     obstacles

@@ -41,7 +41,10 @@ pub struct Observer {
 impl Observer {
     /// Creates the observer of the plan's cluster.
     pub fn new(plan: &Plan) -> Observer {
-        Observer { groups: group_types(plan).into(), observed: ObservedState::new(plan.cluster.controllers > 0).into() }
+        Observer {
+            groups: group_types(plan).into(),
+            observed: ObservedState::new(plan.machines().controllers > 0).into(),
+        }
     }
 
     /// Lists the offsets at `timestamp` of the partitions that broker `id` leads.

@@ -35,9 +35,9 @@ impl Monitor {
     pub fn new(plan: &Plan) -> Monitor {
         Monitor {
             observer: Observer::new(plan),
-            decisions: Decisions::new(plan.cluster.controllers > 0).into(),
+            decisions: Decisions::new(plan.machines().controllers > 0).into(),
             nodes: Role::all(plan).into_iter().map(|role| Name::new(&role.name())).collect(),
-            replicas: (1..=plan.cluster.brokers as i32).map(|id| Replicas::new(id).into()).collect(),
+            replicas: (1..=plan.machines().brokers as i32).map(|id| Replicas::new(id).into()).collect(),
             lines: RefCell::default(),
         }
     }
@@ -53,7 +53,7 @@ impl Monitor {
     /// Begins to follow a new process. Returns the observer of a broker's clients.
     pub fn on_started(self: Rc<Self>, run: &RunContext, host: &Host) -> Option<Box<dyn steps::Observer>> {
         let (broker, folder) = (broker_id(host.name())?, folder_of(run, host.name())?);
-        let directories = broker::log_dirs("data", run.plan.cluster.log_dirs() as usize);
+        let directories = broker::log_dirs("data", run.plan.machines().log_dirs() as usize);
         self.replicas(broker).on_started(directories.iter().map(|name| folder.join(name)).collect());
         self.decisions.borrow_mut().on_started(broker);
         Some(Box::new(ClientConnections::new(self, run, host, broker)))

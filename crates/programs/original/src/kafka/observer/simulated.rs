@@ -35,7 +35,7 @@ impl Requests for LocalConnection {
 
 /// Observes one process for as long as it runs.
 pub async fn observe(monitor: Rc<Monitor>, probe: Probe, role: Role) {
-    let (host, cluster) = (probe.host.clone(), &probe.run.plan.cluster);
+    let (host, cluster) = (probe.host.clone(), probe.run.plan.machines());
     let is_controller = role.id() <= cluster.controllers && cluster.combined || matches!(role, Role::Controller(_));
     let process = Rc::new(Process { monitor, probe });
     if is_controller {
@@ -104,7 +104,7 @@ impl Process {
             let metadata = connection.metadata().await?;
             let world = &self.probe.run.world;
             let stopped =
-                (1..=self.probe.run.plan.cluster.brokers as i32).filter(|id| !world.is_up(trace::broker_name(*id)));
+                (1..=self.probe.run.plan.machines().brokers as i32).filter(|id| !world.is_up(trace::broker_name(*id)));
             stopped.for_each(|id| self.monitor.observer.observed.borrow_mut().on_disconnect(id));
             self.emit(self.monitor.on_metadata(id, metadata));
             self.monitor.observer.poll_groups(&mut connection, id, &|it| self.record(it)).await?;

@@ -41,7 +41,7 @@ pub(super) fn shortfalls(plan: &Plan, subject: Subject<'_>, recording: &Recordin
 
 fn describe_missing_failures(plan: &Plan, consumer: &Consumer, services: &ServiceRecords) -> Option<String> {
     let Consumer { name: consumer, failures, .. } = consumer;
-    let record = Terms::of(plan.system).record;
+    let record = Terms::of(plan.system()).record;
     let failed = services.failed_numbers.get(&trace::Name::new(consumer)).cloned().unwrap_or_default();
     match failures.fails.clone() {
         Failures::Never => None,

@@ -53,7 +53,7 @@ fn shortfall(
     let is_explained =
         first_fault.is_some_and(|(at, sent)| !is_behind(nodes.iter().filter_map(|node| sent.get(node)).sum(), *at));
     (is_behind(sent, stop) && !is_explained).then(|| {
-        let (record, due) = (Terms::of(plan.system).record, due_by(stop));
+        let (record, due) = (Terms::of(plan.system()).record, due_by(stop));
         let faults = if first_fault.is_some() { "and was behind before the first fault" } else { "without any fault" };
         let waits = cluster.wording().producer_waits;
         let rate = if producer.bursts.is_empty() { rate.to_string() } else { format!("{rate} and its bursts") };

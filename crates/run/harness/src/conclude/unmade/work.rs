@@ -36,7 +36,7 @@ pub(super) fn unchecked_services(
         let is_unobserved = recording.components.unobserved_services.contains(*name);
         let needs_check = plan.program(name).is_some() && (!read.is_empty() || is_unobserved);
         if needs_check && !checked.contains(name) && !plan.expect.unchecked_services.iter().any(|it| it == name) {
-            let record = Terms::of(plan.system).record;
+            let record = Terms::of(plan.system()).record;
             let from = read.iter().next().copied().unwrap_or("fact(accepted)");
             let reason = format!(
                 "no flow or query covers its work, so it could drop every {record}. In [expect], add a flow such as \

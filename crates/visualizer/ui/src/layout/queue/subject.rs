@@ -31,7 +31,7 @@ pub fn describe_queue(model: &Model, state: &ClusterState, name: Name) -> Subjec
     ]);
     let held = Some(("held dead letters", queue.held())).filter(|(_, count)| *count > 0);
     facts.extend(held.into_iter().chain(totals(queue)).map(|(name, count)| fact(name, grouped(count))));
-    let declared = model.plan().and_then(|plan| plan.queueing.queue(name.as_str()));
+    let declared = model.plan().and_then(|plan| plan.queueing().queue(name.as_str()));
     let policies = model.plan().zip(declared).map(|(plan, queue)| plan.policies_of(queue));
     facts.extend(policies.into_iter().flatten().map(|(kind, name)| fact(kind, name.to_owned())));
     facts.extend(declared.iter().flat_map(|it| &it.arguments).map(|(name, value)| fact(name, value.to_string())));

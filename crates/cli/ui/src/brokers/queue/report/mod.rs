@@ -46,7 +46,7 @@ impl Layout {
                 lanes.subjects = self.timeline_subjects;
             }
         }
-        let Terms { published, acked, unconfirmed, .. } = Terms::of(plan.system);
+        let Terms { published, acked, unconfirmed, .. } = Terms::of(plan.system());
         let has_confirms = plan.producers.iter().flat_map(|it| &it.publisher).all(|publisher| publisher.confirms);
         let accepted = if has_confirms { acked.to_owned() } else { format!("{acked}, or {unconfirmed}") };
         let counts = [published, &accepted, "failed", "unknown", "delivered", "duplicated", "lost"];

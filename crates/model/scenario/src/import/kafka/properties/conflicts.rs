@@ -53,7 +53,7 @@ impl Properties {
 
     fn cluster_conflicts(&self, scenario: &Scenario) -> Vec<Conflict> {
         let (plan, mut found) = (&scenario.draft, Vec::new());
-        let cluster = &plan.cluster;
+        let cluster = plan.machines();
         if let Some(topology) = self.topology
             && let Some(message) = topology.difference(cluster.zookeepers, cluster.controllers, cluster.combined)
         {
@@ -73,7 +73,7 @@ impl Properties {
             ("transaction.state.log.replication.factor", TRANSACTIONS_TOPIC, scenario.has_transactions()),
         ] {
             // The plan's own warnings cover a topic that it declares.
-            let is_created = is_used && !plan.topics.iter().any(|declared| declared.name == topic);
+            let is_created = is_used && !plan.topics().iter().any(|declared| declared.name == topic);
             if let Some(setting) = self.setting(name).filter(|setting| is_created && setting.value != "1") {
                 let message = format!(
                     "{name} is applied as in a new cluster: Kafka reads it only when it creates `{topic}`, so an older cluster may \

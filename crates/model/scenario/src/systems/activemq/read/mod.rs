@@ -9,7 +9,7 @@ use plan::tables::activemq::VERSION;
 use plan::tables::activemq::subscriptions::{shared_queue, topic};
 use plan::tables::cluster;
 use plan::tables::queue::topology::queue;
-use plan::{Cluster, DEAD_LETTER_QUEUE, Exchange, ExchangeType, Problem, Queueing, STORE_NODE};
+use plan::{Cluster, DEAD_LETTER_QUEUE, Exchange, ExchangeType, Machines, Problem, Queueing, STORE_NODE};
 
 use crate::names::rules::check_name;
 use crate::read::config::setting_span;
@@ -26,8 +26,8 @@ pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>) -> Deploymen
     let default_brokers = crate::systems::queue::read::draws_topology(root).then_some(2);
     let table = root.table("cluster", &mut reader.report).expect("the table names the system");
     let span = setting_span(&table, cluster::keys::CONFIG, "brokerName");
-    let cluster = crate::systems::queue::read::cluster(reader, table, default_brokers);
-    reader.report.check(span, check_broker_names(&cluster));
+    let machines = crate::systems::queue::read::cluster(reader, table, default_brokers);
+    reader.report.check(span, check_broker_names(&machines));
     let mut queueing = Queueing { version: VERSION.into(), ..Queueing::default() };
     for mut table in tables(reader, root, "queue") {
         if let Some(name) = destination(reader, &mut table, "queue", queue::NAME) {
@@ -45,10 +45,10 @@ pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>) -> Deploymen
         table.finish(&mut reader.report);
     }
     let (producers, consumers) = clients::services(reader, root);
-    Deployment { cluster, topics: Vec::new(), queueing, producers, consumers }
+    Deployment { cluster: Some(Cluster::ActiveMq { machines, queueing }), producers, consumers }
 }
 
-fn check_broker_names(cluster: &Cluster) -> Result<(), Problem> {
+fn check_broker_names(cluster: &Machines) -> Result<(), Problem> {
     let mut names = (1..=cluster.brokers).filter_map(|id| cluster.broker_config(id).text("brokerName"));
     match names.all(|name| (1..=BROKER_NAME_BYTES).contains(&name.len())) {
         true => Ok(()),

@@ -49,7 +49,7 @@ fn no_standby(plan: &Plan, fault: &Fault) -> Option<Problem> {
     for selector in [targets].into_iter().chain(other_side) {
         selector.walk(&mut |part| names_standby |= *part == Selector::Standby);
     }
-    (names_standby && plan.cluster.brokers == 1).then(|| {
+    (names_standby && plan.machines().brokers == 1).then(|| {
         let message = "a single broker has no standby, so the selector finds no node";
         Problem::with_help(message, "write `primary`, or brokers = 2 in [cluster]")
     })
@@ -81,7 +81,7 @@ fn unused_link(plan: &Plan, fault: &Fault) -> Option<Problem> {
 fn no_takeover(plan: &Plan, fault: &Fault) -> Option<Problem> {
     let (FaultKind::Crash { node, .. } | FaultKind::Shutdown { node, .. }) = &fault.kind else { return None };
     let (interval, run) = (lock_interval(plan), plan.phases.chaos.plus(plan.phases.settle));
-    (Targets::of(node).brokers && plan.cluster.brokers > 1 && interval > run).then(|| {
+    (Targets::of(node).brokers && plan.machines().brokers > 1 && interval > run).then(|| {
         let message = format!("a standby tries the lock every {interval}, so none takes over before the run ends");
         Problem::with_help(message, "lower `lockAcquireSleepInterval`, or make [phases] longer")
     })

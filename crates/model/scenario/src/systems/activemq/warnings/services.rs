@@ -9,7 +9,7 @@ use crate::lint::warnings::Warnings;
 use crate::systems::queue::warnings::ineffective_failures;
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
-    let queueing = &plan.queueing;
+    let queueing = plan.queueing();
     for queue in queueing.declared_queues() {
         if let Some(problem) = missing_virtual_topic(plan, queue) {
             warnings.add(&[format!("queue.{}", queue.name)], problem);
@@ -42,14 +42,14 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
 }
 
 fn missing_virtual_topic(plan: &Plan, queue: &Queue) -> Option<Problem> {
-    let topic = virtual_topic_of(&queue.name).filter(|topic| plan.queueing.exchange(topic).is_none())?;
+    let topic = virtual_topic_of(&queue.name).filter(|topic| plan.queueing().exchange(topic).is_none())?;
     let message = format!("`{}` gets copies from the topic `{topic}`, which is not declared", queue.name);
     Some(Problem::with_help(message, format!("add a [[topic]] with name = \"{topic}\"")))
 }
 
 fn no_subscription(plan: &Plan, producer: &Producer) -> Option<Problem> {
     let topic = &producer.publisher.as_ref()?.exchange;
-    (!topic.is_empty() && plan.queueing.bindings.iter().all(|it| it.exchange != *topic)).then(|| {
+    (!topic.is_empty() && plan.queueing().bindings.iter().all(|it| it.exchange != *topic)).then(|| {
         let message = format!("`{topic}` has no subscription, so the broker drops the messages of `{}`", producer.name);
         let help = match topic.starts_with("VirtualTopic.") {
             true => format!("add a [[queue]] with a name such as Consumer.A.{topic}"),
@@ -61,7 +61,7 @@ fn no_subscription(plan: &Plan, producer: &Producer) -> Option<Problem> {
 
 /// An empty list stands for all brokers.
 fn untried_broker(plan: &Plan, service: &str, brokers: &[u32]) -> Option<Problem> {
-    let untried = (1..=plan.cluster.brokers).find(|id| !brokers.is_empty() && !brokers.contains(id))?;
+    let untried = (1..=plan.machines().brokers).find(|id| !brokers.is_empty() && !brokers.contains(id))?;
     let message = format!("`{service}` has no connection while broker-{untried} is the primary");
     Some(Problem::with_help(message, "a standby accepts no connections: list every broker, or leave `brokers` out"))
 }

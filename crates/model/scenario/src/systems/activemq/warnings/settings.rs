@@ -21,7 +21,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
         ("tempUsage.limit", has_non_persistent, "producer with persistent = false"),
         ("constantPendingMessageLimitStrategy.limit", has_plain_subscriber, "consumer with durable = false"),
     ];
-    let is_given = |setting| (1..=plan.cluster.brokers).any(|id| plan.cluster.broker_config(id).gives(setting));
+    let is_given = |setting| (1..=plan.machines().brokers).any(|id| plan.machines().broker_config(id).gives(setting));
     // A scenario without services is for clients of the user's own, as is one with programs.
     let has_services = plan.clients().next().is_some() && !plan.has_programs();
     for (setting, _, needed) in needs.into_iter().filter(|(it, is_met, _)| has_services && !is_met && is_given(it)) {

@@ -19,7 +19,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
 
 fn is_stored(plan: &Plan, producer: &Producer) -> bool {
     producer.publisher.as_ref().is_some_and(|publisher| publisher.persistent)
-        && plan.queues_of(producer).iter().any(|name| plan.queueing.queue(name).is_some_and(|queue| queue.durable))
+        && plan.queues_of(producer).iter().any(|name| plan.queueing().queue(name).is_some_and(|queue| queue.durable))
 }
 
 /// Approximates the mean of the log-normal distribution. Exact if the 99th percentile is ten times the median.

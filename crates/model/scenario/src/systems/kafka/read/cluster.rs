@@ -3,7 +3,7 @@
 use plan::keys::Section;
 use plan::settings::Scope;
 use plan::tables::cluster::{broker, kafka, keys, machines};
-use plan::{BrokerOverride, Cluster, Problem};
+use plan::{BrokerOverride, Machines, Problem};
 
 use super::version::{self, ELR};
 use crate::read::cluster::{aliases_and_fields, check_broker_override, flaws, nodes, restart};
@@ -16,8 +16,8 @@ use crate::systems::kafka::swarm::TOPOLOGY;
 use crate::table::Table;
 use crate::table::values::Spanned;
 
-pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Cluster {
-    let mut cluster = Cluster { brokers: 3, zookeepers: 3, ..Cluster::blank() };
+pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Machines {
+    let mut cluster = Machines { brokers: 3, zookeepers: 3, ..Machines::blank() };
     (reader.names.brokers, reader.names.zookeepers) = (cluster.brokers, cluster.zookeepers);
     let is_drawn = has_family(root.entry("chaos").map(|entry| &entry.item), TOPOLOGY);
     let Some(mut table) = root.table("cluster", &mut reader.report) else {
@@ -38,9 +38,9 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
             reader.report.error(table.key_span(kafka::CONTROLLERS), problem);
         }
         cluster.combined =
-            table.entry(kafka::CONTROLLERS).is_some_and(|entry| entry.item.text() == Some(Cluster::COMBINED));
+            table.entry(kafka::CONTROLLERS).is_some_and(|entry| entry.item.text() == Some(Machines::COMBINED));
         cluster.controllers = match cluster.combined {
-            true => Cluster::controllers_among(cluster.brokers),
+            true => Machines::controllers_among(cluster.brokers),
             false => nodes(reader, &mut table, kafka::CONTROLLERS, false).unwrap_or(3),
         };
         cluster.zookeepers = 0;
@@ -60,7 +60,7 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
     cluster.config = settings::config(reader, &mut table, keys::CONFIG, Owner::Cluster);
     aliases_and_fields(reader, &mut table, &mut cluster);
     reader.record_config_locations("cluster", &table, keys::CONFIG, &cluster.config);
-    cluster.restart = restart(reader, &mut table, keys::RESTART, Cluster::RESTART);
+    cluster.restart = restart(reader, &mut table, keys::RESTART, Machines::RESTART);
     version::resolve(reader, &mut table, &mut cluster, is_plan);
     cluster.flaws = flaws(reader, &mut table, cluster.controllers > 0);
     reader.record_location("cluster.broker", table.key_span(keys::BROKER));
@@ -71,7 +71,7 @@ pub(crate) fn cluster(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
     cluster
 }
 
-fn broker_override(reader: &mut Reader, mut table: Table<'_>, cluster: &mut Cluster) {
+fn broker_override(reader: &mut Reader, mut table: Table<'_>, cluster: &mut Machines) {
     let id = table.required_spanned(broker::ID, &mut reader.report);
     let own: BrokerOverride = table.section(&mut reader.report);
     let config = config(&mut table, broker::CONFIG, Scope::Broker, &mut reader.report);

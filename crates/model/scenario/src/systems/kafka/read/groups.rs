@@ -4,7 +4,7 @@ use plan::diagnostic::unknown;
 use plan::settings::Scope;
 use plan::tables::consumer::kafka_source;
 use plan::tables::kafka::groups::{has_consumer_protocol, keys};
-use plan::{ClientLibrary, Cluster, Config, Group, Problem};
+use plan::{ClientLibrary, Config, Group, Machines, Problem};
 
 use crate::read::config::{config, setting_span};
 use crate::read::reader::Reader;
@@ -114,7 +114,7 @@ pub(crate) fn protocol_conflicts(
 }
 
 /// Reads `[[group]]`, after the services that name the groups.
-pub(crate) fn groups(reader: &mut Reader, root: &mut Table<'_>, cluster: &Cluster) -> Vec<Group> {
+pub(crate) fn groups(reader: &mut Reader, root: &mut Table<'_>, cluster: &Machines) -> Vec<Group> {
     let mut groups: Vec<Group> = Vec::new();
     for mut table in root.tables(kafka_source::GROUP, &mut reader.report) {
         let name = table.required_spanned(keys::NAME, &mut reader.report);

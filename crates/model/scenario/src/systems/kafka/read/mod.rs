@@ -11,7 +11,7 @@ pub(crate) mod producers;
 mod topics;
 mod version;
 
-use plan::Queueing;
+use plan::Cluster;
 
 use crate::read::dialect::Deployment;
 use crate::read::reader::Reader;
@@ -19,11 +19,11 @@ use crate::table::Table;
 
 /// Reads `[cluster]`, the topics and the services, in the order in which they refer to each other.
 pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Deployment {
-    let cluster = cluster::cluster(reader, root, is_plan);
-    let topics = topics::topics(reader, root, &cluster);
+    let machines = cluster::cluster(reader, root, is_plan);
+    let topics = topics::topics(reader, root, &machines);
     let producers = producers::producers(reader, root);
     let mut consumers = consumers::consumers(reader, root);
     consumers.extend(processors::processors(reader, root));
-    reader.plan.groups = groups::groups(reader, root, &cluster);
-    Deployment { cluster, topics, queueing: Queueing::default(), producers, consumers }
+    let groups = groups::groups(reader, root, &machines);
+    Deployment { cluster: Some(Cluster::Kafka { machines, topics, groups }), producers, consumers }
 }

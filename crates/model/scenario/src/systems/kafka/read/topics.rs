@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use plan::tables::kafka::topic::keys;
-use plan::{Cluster, Problem, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC, Topic, limits};
+use plan::{Machines, Problem, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC, Topic, limits};
 
 use crate::names::rules::is_valid_name;
 use crate::read::original::settings::{self, Owner};
 use crate::read::reader::Reader;
 use crate::table::Table;
 
-pub(crate) fn topics(reader: &mut Reader, root: &mut Table<'_>, cluster: &Cluster) -> Vec<Topic> {
+pub(crate) fn topics(reader: &mut Reader, root: &mut Table<'_>, cluster: &Machines) -> Vec<Topic> {
     let mut topics: Vec<Topic> = Vec::new();
     for mut table in root.tables("topic", &mut reader.report) {
         let name = table.required_spanned(keys::NAME, &mut reader.report);
@@ -33,7 +33,7 @@ pub(crate) fn topics(reader: &mut Reader, root: &mut Table<'_>, cluster: &Cluste
     topics
 }
 
-fn topic(reader: &mut Reader, table: &mut Table<'_>, cluster: &Cluster, name: &str) -> Topic {
+fn topic(reader: &mut Reader, table: &mut Table<'_>, cluster: &Machines, name: &str) -> Topic {
     let report = &mut reader.report;
     let default = |setting: &str| u32::try_from(cluster.config.integer(setting)).unwrap_or(u32::MAX);
     let given = table.optional(keys::PARTITIONS, report);

@@ -1,7 +1,7 @@
 //! Resolves the Kafka version that a cluster behaves like, and the features that depend on it.
 
 use plan::tables::cluster::keys;
-use plan::{Cluster, Problem, Value};
+use plan::{Machines, Problem, Value};
 
 use super::groups::bound_conflicts;
 use crate::read::config::setting_span;
@@ -14,7 +14,7 @@ const VERSION: &str = "inter.broker.protocol.version";
 pub(super) const ELR: &str = "eligible.leader.replicas.version";
 
 /// Fills in the defaults that depend on the kind of cluster, and checks the feature against the version.
-pub(super) fn resolve(reader: &mut Reader, table: &mut Table<'_>, cluster: &mut Cluster, is_plan: bool) {
+pub(super) fn resolve(reader: &mut Reader, table: &mut Table<'_>, cluster: &mut Machines, is_plan: bool) {
     let is_kraft = cluster.controllers > 0;
     if !cluster.config.gives(VERSION) {
         if is_kraft {

@@ -46,7 +46,7 @@ pub(super) fn draw_producers(plan: &Plan, draw: &mut Draw<'_>) {
 
 /// Draws each service's group protocol. A group with several services may get both, and is then converted (KIP-848).
 pub(super) fn draw_protocols(plan: &Plan, draw: &mut Draw<'_>) {
-    let is_supported = super::parts::is_kraft(plan) && plan.cluster.is_at_least(4, 0);
+    let is_supported = super::parts::is_kraft(plan) && plan.machines().is_at_least(4, 0);
     for (_, settings) in members(plan).filter(|_| is_supported) {
         if draw.stream.one_in(2) {
             draw.choice().set_text(settings.path("group.protocol"), "consumer");
@@ -99,7 +99,7 @@ fn draw_group(services: &[(&Consumer, ClientConfig<'_>)], draw: &mut Draw<'_>) {
 /// Allows the hazard of transactions version 1 (scenarios/hazards/late-end-of-transaction.toml) in a seed that has it, through
 /// its cluster or through a library.
 pub(super) fn allow_late_end_txn(plan: &Plan, draw: &mut Draw<'_>) {
-    let has_version_2 = super::parts::is_kraft(plan) && plan.cluster.is_at_least(4, 0);
+    let has_version_2 = super::parts::is_kraft(plan) && plan.machines().is_at_least(4, 0);
     let is_old = |library| !has_version_2 || matches!(library, ClientLibrary::Java3 | ClientLibrary::Librdkafka);
     if writers(plan).iter().any(|it| it.is_transactional && is_old(it.settings.config.library())) {
         draw.choice().allow(&LATE_END_TXN);

@@ -16,7 +16,7 @@ pub(super) fn derive(plan: &Plan, draw: &mut Draw<'_>) {
     if plan.has_programs() {
         return;
     }
-    let of_cluster = |setting| plan.cluster.config.duration(setting);
+    let of_cluster = |setting| plan.machines().config.duration(setting);
     let session = of_cluster(if is_kraft(plan) { "broker.session.timeout.ms" } else { "zookeeper.session.timeout.ms" });
     let between_brokers = ["replica.socket.timeout.ms", "controller.socket.timeout.ms", "request.timeout.ms"];
     let mut waits: Vec<Duration> = between_brokers.map(of_cluster).into();

@@ -1,6 +1,6 @@
 //! The family `topology`: the nodes, the version of Kafka, and the numbers of partitions and log directories.
 
-use plan::{Cluster, Plan};
+use plan::{Machines, Plan};
 
 use super::parts::{cluster, has_groups, has_transactions, is_kraft};
 use crate::draw::swarm::Draw;
@@ -14,7 +14,7 @@ pub(super) fn draw_nodes(plan: &Plan, draw: &mut Draw<'_>) {
     let count = *draw.stream.pick(&[1, 3, 3, 3, 5]);
     match draw.stream.below(8) {
         0..3 if may_have_zookeeper => draw.choice().set("cluster.zookeepers", count),
-        3 if may_combine => draw.choice().set_text("cluster.controllers", Cluster::COMBINED),
+        3 if may_combine => draw.choice().set_text("cluster.controllers", Machines::COMBINED),
         _ => draw.choice().set("cluster.controllers", count),
     };
     let brokers = *draw.stream.pick(&[3, 3, 4, 4, 5]);
@@ -36,7 +36,7 @@ pub(super) fn draw_layout(plan: &Plan, draw: &mut Draw<'_>) {
         draw.choice().set_text(cluster("log.dirs"), "/disk-1,/disk-2");
     }
     if !draw.gives(&cluster("num.partitions")) {
-        for topic in plan.topics.iter().filter(|topic| !topic.is_internal()) {
+        for topic in plan.topics().iter().filter(|topic| !topic.is_internal()) {
             // Many partitions are rare, because they make a run slow.
             let (low, high) = if draw.stream.one_in(8) { (8, 32) } else { (1, 4) };
             draw.number(format!("topic.{}.partitions", topic.name), low, high);

@@ -19,7 +19,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
 
 /// Brokers assign replicas only if either all or none of them have a rack (KIP-36).
 fn check_racks(plan: &Plan, warnings: &mut Warnings<'_>) {
-    let cluster = &plan.cluster;
+    let cluster = plan.machines();
     let without_rack = (1..=cluster.brokers).filter(|id| cluster.rack(*id).is_none());
     let without_rack: Vec<String> = without_rack.map(|id| format!("broker-{id}")).collect();
     if without_rack.is_empty() || without_rack.len() == cluster.brokers as usize {
@@ -34,8 +34,8 @@ fn check_racks(plan: &Plan, warnings: &mut Warnings<'_>) {
 
 /// Settings that brokers read only when they create an internal topic have no effect on one that the scenario declares.
 fn check_creation_settings(plan: &Plan, warnings: &mut Warnings<'_>) {
-    let config = &plan.cluster.config;
-    for topic in &plan.topics {
+    let config = &plan.machines().config;
+    for topic in plan.topics() {
         let (partitions, replication) = (i64::from(topic.partitions), i64::from(topic.replication));
         let actual = match topic.name.as_str() {
             OFFSETS_TOPIC => {
@@ -77,11 +77,12 @@ fn transactional_producers(plan: &Plan) -> Vec<(&str, String, &Config)> {
 fn check_transactions_topic(plan: &Plan, warnings: &mut Warnings<'_>) {
     const FACTOR: &str = "transaction.state.log.replication.factor";
     // The check of min.insync.replicas covers a topic that the scenario declares.
-    if plan.topics.iter().any(|topic| topic.name == TRANSACTIONS_TOPIC) {
+    if plan.topics().iter().any(|topic| topic.name == TRANSACTIONS_TOPIC) {
         return;
     }
-    let config = plan.cluster.broker_config(1);
-    let (factor, min_isr, brokers) = (config.integer(FACTOR), config.integer(MIN_ISR), i64::from(plan.cluster.brokers));
+    let config = plan.machines().broker_config(1);
+    let (factor, min_isr, brokers) =
+        (config.integer(FACTOR), config.integer(MIN_ISR), i64::from(plan.machines().brokers));
     let describe_setting = |name: &str| {
         format!("{name} is {}{}", config.integer(name), if config.gives(name) { "" } else { " by default" })
     };
@@ -109,8 +110,8 @@ fn check_transactions_topic(plan: &Plan, warnings: &mut Warnings<'_>) {
 /// The coordinator refuses InitProducerId with a timeout above its limit.
 fn check_transaction_timeout(plan: &Plan, name: &str, path: &str, config: &Config, warnings: &mut Warnings<'_>) {
     let timeout = config.duration("transaction.timeout.ms");
-    let limits =
-        (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id).duration("transaction.max.timeout.ms"));
+    let limits = (1..=plan.machines().brokers)
+        .map(|id| plan.machines().broker_config(id).duration("transaction.max.timeout.ms"));
     let limit = limits.min().unwrap_or(Duration::NEVER);
     if timeout > limit {
         let message = format!(

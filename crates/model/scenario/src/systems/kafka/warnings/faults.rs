@@ -24,7 +24,7 @@ fn roles(plan: &Plan, selector: &Selector) -> Roles {
             roles.brokers |= name == "brokers";
             roles.metadata_nodes |= matches!(name.as_str(), "zookeepers" | "controllers");
         }
-        Selector::Controller if plan.cluster.controllers > 0 => roles.metadata_nodes = true,
+        Selector::Controller if plan.machines().controllers > 0 => roles.metadata_nodes = true,
         Selector::Leader(..)
         | Selector::Follower(..)
         | Selector::Controller
@@ -40,7 +40,7 @@ fn roles(plan: &Plan, selector: &Selector) -> Roles {
 /// Warns if a `log-dir-error` names a directory that brokers do not have.
 pub(super) fn missing_log_dir(plan: &Plan, fault: &Fault) -> Option<Problem> {
     let FaultKind::LogDirError { log_dir, .. } = fault.kind else { return None };
-    let available = plan.cluster.log_dirs();
+    let available = plan.machines().log_dirs();
     let help = "give brokers more, such as `log.dirs = \"/disk-1,/disk-2\"` in [cluster.config]";
     let message =
         format!("log-dir-error targets directory {log_dir}, and `log.dirs` names {available}: it hits nothing");
@@ -78,8 +78,8 @@ pub(super) fn too_short(plan: &Plan, fault: &Fault) -> Option<String> {
     let (lasts, until_settle) = duration(plan, fault)?;
     let (_, session) = session_timeouts(plan);
     let session_timeout =
-        if plan.cluster.controllers > 0 { "broker.session.timeout.ms" } else { "zookeeper.session.timeout.ms" };
-    let lag = plan.cluster.config.duration("replica.lag.time.max.ms");
+        if plan.machines().controllers > 0 { "broker.session.timeout.ms" } else { "zookeeper.session.timeout.ms" };
+    let lag = plan.machines().config.duration("replica.lag.time.max.ms");
     let name = fault.kind.name();
     let verb = if until_settle { "lasts until settle," } else { "lasts" };
     let warning = |timer: &str, value: Duration, consequence: &str| {
@@ -124,7 +124,7 @@ pub(super) fn topic_auto_created(plan: &Plan, fault: &Fault) -> Option<Problem> 
         reader.pattern.is_none() && reader.topics.contains(topic) && reader.config.boolean("allow.auto.create.topics")
     };
     let reader = plan.consumers.iter().find(auto_creates_topic)?;
-    plan.cluster.config.boolean("auto.create.topics.enable").then(|| {
+    plan.machines().config.boolean("auto.create.topics.enable").then(|| {
         let message =
             format!("`{}` subscribes to `{topic}`, and so creates it earlier, without its settings", reader.name);
         Problem::with_help(message, "write auto.create.topics.enable = false in the `config` of [cluster]")
@@ -134,7 +134,7 @@ pub(super) fn topic_auto_created(plan: &Plan, fault: &Fault) -> Option<Problem> 
 /// Warns if `add-partitions` does not increase the number of partitions.
 pub(super) fn no_partitions_added(plan: &Plan, fault: &Fault) -> Option<Problem> {
     let FaultKind::AddPartitions { topic, partitions } = &fault.kind else { return None };
-    let count = plan.topics.iter().find(|known| known.name == *topic)?.partitions;
+    let count = plan.topics().iter().find(|known| known.name == *topic)?.partitions;
     (*partitions <= count).then(|| {
         let message = format!("topic `{topic}` has {count} partitions already: brokers refuse {partitions}");
         Problem::with_help(message, format!("write partitions = {}, or more", count + 1))

@@ -15,7 +15,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
         let setting = "share.coordinator.state.topic.replication.factor";
         check_internal_topic(plan, SHARE_STATE_TOPIC, setting, "share", warnings);
     }
-    plan.groups.iter().for_each(|group| check_group_settings(plan, group, warnings));
+    plan.groups().iter().for_each(|group| check_group_settings(plan, group, warnings));
     for member in plan.consumers.iter().filter(|consumer| consumer.group.is_some() && !is_program(consumer)) {
         if !member.uses_consumer_protocol() && member.share_group().is_none() {
             check_session_timeout(plan, member, warnings);
@@ -51,13 +51,13 @@ fn check_group_settings(plan: &Plan, group: &Group, warnings: &mut Warnings<'_>)
 
 /// Brokers create an internal topic on first use, which fails if there are fewer brokers than the setting `name` needs.
 fn check_internal_topic(plan: &Plan, topic: &str, name: &str, kind: &str, warnings: &mut Warnings<'_>) {
-    let (replication_factor, brokers) = (plan.cluster.config.integer(name), plan.cluster.brokers);
-    if plan.topics.iter().any(|it| it.name == topic) {
+    let (replication_factor, brokers) = (plan.machines().config.integer(name), plan.machines().brokers);
+    if plan.topics().iter().any(|it| it.name == topic) {
         return;
     }
     // Only since Kafka 3.7 is the setting capped at the number of replicas (KAFKA-15583).
-    let min_insync = plan.cluster.config.integer("min.insync.replicas");
-    if topic == OFFSETS_TOPIC && min_insync > replication_factor && !plan.cluster.is_at_least(3, 7) {
+    let min_insync = plan.machines().config.integer("min.insync.replicas");
+    if topic == OFFSETS_TOPIC && min_insync > replication_factor && !plan.machines().is_at_least(3, 7) {
         let message = format!(
             "{name} is {replication_factor}, and min.insync.replicas is {min_insync}: before Kafka 3.7 every write to `{topic}` \
              fails with NOT_ENOUGH_REPLICAS, so no {kind} group finishes its rebalance"
@@ -68,7 +68,7 @@ fn check_internal_topic(plan: &Plan, topic: &str, name: &str, kind: &str, warnin
     if replication_factor <= i64::from(brokers) {
         return;
     }
-    let by_default = if plan.cluster.config.gives(name) { "" } else { " by default" };
+    let by_default = if plan.machines().config.gives(name) { "" } else { " by default" };
     let broker_count =
         if brokers == 1 { "there is 1 broker".to_owned() } else { format!("there are {brokers} brokers") };
     let message = format!(
@@ -82,7 +82,7 @@ fn check_internal_topic(plan: &Plan, topic: &str, name: &str, kind: &str, warnin
 
 /// Brokers reject a member whose session timeout is out of range, which is fatal to the client.
 fn check_session_timeout(plan: &Plan, member: &Consumer, warnings: &mut Warnings<'_>) {
-    let limit = |name| plan.cluster.config.duration(name);
+    let limit = |name| plan.machines().config.duration(name);
     let (min, max) = (limit("group.min.session.timeout.ms"), limit("group.max.session.timeout.ms"));
     let requested = member.config.duration("session.timeout.ms");
     if (min..=max).contains(&requested) {

@@ -15,7 +15,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
             continue;
         };
         for (reader, _) in readers.iter().filter(|(reader, members)| stops_consuming(reader, members, &nodes)) {
-            for topic in plan.topics.iter().filter(|topic| reader.topics.contains(&topic.name)) {
+            for topic in plan.topics().iter().filter(|topic| reader.topics.contains(&topic.name)) {
                 check_retention(plan, topic, (fault, lasts), reader, warnings);
             }
             check_offset_retention(plan, (fault, lasts), reader, warnings);
@@ -32,10 +32,10 @@ fn check_retention(
     reader: &Consumer,
     warnings: &mut Warnings<'_>,
 ) {
-    let config = topic.effective_config(&plan.cluster);
+    let config = topic.effective_config(plan.machines());
     let Some(retention_time) = retention(&config, plan) else { return };
     let roll_time = config.duration("segment.ms");
-    let check_interval = plan.cluster.config.duration("log.retention.check.interval.ms");
+    let check_interval = plan.machines().config.duration("log.retention.check.interval.ms");
     if retention_time.plus(roll_time).plus(check_interval) > lasts {
         return;
     }
@@ -56,7 +56,7 @@ fn check_retention(
 /// The topic's retention time; `None` if records are not deleted by age.
 fn retention(config: &Config, plan: &Plan) -> Option<Duration> {
     let deletes = config.text("cleanup.policy").is_some_and(|policy| policy.contains("delete"));
-    let cluster = &plan.cluster.config;
+    let cluster = &plan.machines().config;
     let millis = match config.gives("retention.ms") {
         true => config.integer("retention.ms"),
         false if cluster.gives("log.retention.minutes") => {
@@ -75,7 +75,7 @@ fn check_offset_retention(
     warnings: &mut Warnings<'_>,
 ) {
     let Some(group) = &reader.group else { return };
-    let config = &plan.cluster.config;
+    let config = &plan.machines().config;
     let retention_time =
         Duration::from_secs(u64::try_from(config.integer("offsets.retention.minutes")).unwrap_or(0) * 60);
     let session_timeout = reader.config.duration("session.timeout.ms");

@@ -10,8 +10,8 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     // The default enables every mechanism that is served.
     let default = Config::new(Scope::Broker).text(SETTING).unwrap_or_default();
     let served: Vec<&str> = default.split(',').collect();
-    let overrides = plan.cluster.overrides.iter().map(|it| (format!("cluster.broker.{}", it.id), &it.config));
-    let configs = [("cluster".to_owned(), &plan.cluster.config)].into_iter().chain(overrides);
+    let overrides = plan.machines().overrides.iter().map(|it| (format!("cluster.broker.{}", it.id), &it.config));
+    let configs = [("cluster".to_owned(), &plan.machines().config)].into_iter().chain(overrides);
     for (owner, config) in configs.filter(|(_, config)| config.gives(SETTING)) {
         let list = config.text(SETTING).unwrap_or_default();
         let problem = match list.split(',').map(str::trim).find(|name| !served.contains(name)) {

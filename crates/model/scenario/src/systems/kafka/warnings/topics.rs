@@ -5,18 +5,18 @@ use plan::{ClientLibrary, Payload, Plan, Problem, Size, Topic};
 use super::Warnings;
 
 pub(super) fn check_min_insync(plan: &Plan, warnings: &mut Warnings<'_>) {
-    for topic in &plan.topics {
-        let min = topic.effective_config(&plan.cluster).integer("min.insync.replicas");
+    for topic in plan.topics() {
+        let min = topic.effective_config(plan.machines()).integer("min.insync.replicas");
         let replicas = i64::from(topic.replication);
         let writers =
             || plan.producers.iter().filter(|producer| producer.direct.is_none() && producer.topic == topic.name);
         let acks_of = |producer: &plan::Producer| producer.config.text("acks").unwrap_or_default();
         if min > replicas {
-            let version = plan.cluster.config.text("inter.broker.protocol.version").unwrap_or_default();
+            let version = plan.machines().config.text("inter.broker.protocol.version").unwrap_or_default();
             let message = format!("min.insync.replicas {min} is above replication {replicas}: ");
             let message = match replicas {
                 // Only since Kafka 3.7 is the setting capped at the number of replicas (KAFKA-15583).
-                _ if !plan.cluster.is_at_least(3, 7) => {
+                _ if !plan.machines().is_at_least(3, 7) => {
                     message + &format!("brokers of Kafka {version} refuse every write with acks=all")
                 }
                 1 => message + "brokers treat it as 1, so acks=all waits for the leader alone",
@@ -63,10 +63,10 @@ pub(super) fn recommended_min_insync(replicas: i64) -> i64 {
 pub(super) fn check_record_sizes(plan: &Plan, warnings: &mut Warnings<'_>) {
     for producer in plan.producers.iter().filter(|producer| producer.direct.is_none()) {
         let Payload::Bytes(size) = producer.payload else { continue };
-        let Some(topic) = plan.topics.iter().find(|topic| topic.name == producer.topic) else { continue };
+        let Some(topic) = plan.topics().iter().find(|topic| topic.name == producer.topic) else { continue };
         let limits = [
             ("max.request.size", producer.config.integer("max.request.size")),
-            ("max.message.bytes", topic.effective_config(&plan.cluster).integer("max.message.bytes")),
+            ("max.message.bytes", topic.effective_config(plan.machines()).integer("max.message.bytes")),
         ];
         let limits = limits.map(|(name, limit)| (name, Size(u64::try_from(limit).unwrap_or(0))));
         if let Some((name, limit)) = limits.into_iter().find(|(_, limit)| size.0 > limit.0) {

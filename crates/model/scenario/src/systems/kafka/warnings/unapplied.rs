@@ -2,7 +2,7 @@
 //! setting has one.
 
 use plan::settings::Scope;
-use plan::{Cluster, Config, FaultKind, Plan, Problem};
+use plan::{Config, FaultKind, Machines, Plan, Problem};
 
 use super::Warnings;
 
@@ -38,17 +38,17 @@ const NEVER_APPLIED: [(&str, &str); 3] = [
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     let mut check = |owner: String, config: &Config| {
         for (name, _) in config.given() {
-            if let Some(reason) = reason(name, &plan.cluster) {
+            if let Some(reason) = reason(name, plan.machines()) {
                 let paths = [format!("{owner}.config.{name}")];
                 warnings.add(&paths, Problem::new(format!("`{name}` has no effect {reason}")));
             }
         }
     };
-    check("cluster".into(), &plan.cluster.config);
-    for broker in &plan.cluster.overrides {
+    check("cluster".into(), &plan.machines().config);
+    for broker in &plan.machines().overrides {
         check(format!("cluster.broker.{}", broker.id), &broker.config);
     }
-    for topic in &plan.topics {
+    for topic in plan.topics() {
         check(format!("topic.{}", topic.name), &topic.config);
     }
     for fault in &plan.faults {
@@ -56,10 +56,10 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
             check(format!("fault.{}", fault.id), config);
         }
     }
-    for group in &plan.groups {
+    for group in plan.groups() {
         check(format!("group.{}", group.name), &group.config);
     }
-    if plan.has_share_groups() && !plan.cluster.is_at_least(4, 3) {
+    if plan.has_share_groups() && !plan.machines().is_at_least(4, 3) {
         let message = "share groups hand out records as in Kafka 4.3, although this cluster has an earlier version";
         let problem = Problem::with_help(message, "leave out `inter.broker.protocol.version`");
         warnings.add(&["cluster.config.inter.broker.protocol.version".into()], problem);
@@ -67,7 +67,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
 }
 
 /// The reason why a setting has no effect; `None` if it is applied.
-fn reason(name: &str, cluster: &Cluster) -> Option<&'static str> {
+fn reason(name: &str, cluster: &Machines) -> Option<&'static str> {
     let is_kraft = cluster.controllers > 0;
     let is_among = |prefixes: &[&str]| prefixes.iter().any(|prefix| name.starts_with(prefix));
     if is_kraft && (is_among(&ZOOKEEPER_ONLY) || plan::kafka::setting(Scope::ZooKeeper, name).is_some()) {

@@ -9,7 +9,7 @@ use plan::keys::{Section, TypedKey};
 use plan::settings::Scope;
 use plan::tables::cluster::{broker, keys, machines};
 use plan::tables::queue::publisher::rabbitmq_destination;
-use plan::{BrokerOverride, Cluster, Problem, Selector, limits};
+use plan::{BrokerOverride, Machines, Problem, Selector, limits};
 
 use crate::read::cluster::{aliases_and_fields, check_broker_override, flaws, nodes, restart};
 use crate::read::config::config;
@@ -25,18 +25,18 @@ pub(crate) fn draws_topology(root: &mut Table<'_>) -> bool {
 /// Reads the keys of `[cluster]` that every queue broker has, and finishes the table.
 ///
 /// `default_brokers` applies if `[chaos] swarm` draws the topology, and the seed keeps the defaults.
-pub(crate) fn cluster(reader: &mut Reader, mut table: Table<'_>, default_brokers: Option<u32>) -> Cluster {
+pub(crate) fn cluster(reader: &mut Reader, mut table: Table<'_>, default_brokers: Option<u32>) -> Machines {
     table.entry(machines::SYSTEM); // already read by `read::cluster::system`
     let brokers =
         nodes(reader, &mut table, machines::BROKERS, default_brokers.is_none()).or(default_brokers).unwrap_or(3);
     reader.names.brokers = brokers;
-    let mut cluster = Cluster {
+    let mut cluster = Machines {
         brokers,
 
         flaws: flaws(reader, &mut table, false),
         config: settings::config(reader, &mut table, keys::CONFIG, Owner::Cluster),
-        restart: restart(reader, &mut table, keys::RESTART, Cluster::RESTART),
-        ..Cluster::blank()
+        restart: restart(reader, &mut table, keys::RESTART, Machines::RESTART),
+        ..Machines::blank()
     };
     aliases_and_fields(reader, &mut table, &mut cluster);
     reader.record_config_locations("cluster", &table, keys::CONFIG, &cluster.config);

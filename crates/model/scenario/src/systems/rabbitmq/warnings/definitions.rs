@@ -11,7 +11,7 @@ use crate::systems::rabbitmq::policies::path;
 const FILE: &str = "cluster.definitions";
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
-    let definitions = &plan.definitions.content;
+    let definitions = &plan.definitions().content;
     definitions.skipped.iter().for_each(|text| warnings.add(&[FILE.into()], Problem::new(text.clone())));
     for kind in PolicyKind::ALL {
         for policy in definitions.policies(kind) {
@@ -36,13 +36,13 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
 
 /// Finds a policy that applies to nothing, or that has the priority of another one.
 fn without_effect(plan: &Plan, kind: PolicyKind, policy: &Policy) -> Option<Problem> {
-    let (queueing, [.., default_vhost]) = (&plan.queueing, plan.cluster.amqp_login());
+    let (queueing, [.., default_vhost]) = (plan.queueing(), plan.machines().amqp_login());
     let queues = queueing.queues.iter().map(|it| (&*it.name, Target::Queue(it.kind(), queueing.rabbitmq_version())));
     let exchanges = queueing.exchanges.iter().map(|it| &*it.name).chain(STANDARD_EXCHANGES.map(|(name, _)| name));
     let subject = format!("the {} `{}`", kind.name(), policy.name);
     let (mut is_matched, mut is_applied, mut unsupported) = (false, false, None);
     for (name, target) in queues.chain(exchanges.map(|name| (name, Target::Exchange))) {
-        let (vhost, local) = plan.definitions.split(name);
+        let (vhost, local) = plan.definitions().split(name);
         if vhost.unwrap_or(&default_vhost) != policy.vhost || !policy.matches(local, target) {
             continue;
         }
@@ -56,7 +56,7 @@ fn without_effect(plan: &Plan, kind: PolicyKind, policy: &Policy) -> Option<Prob
                 .get_or_insert(Problem::with_help(format!("{subject} has no effect on `{name}`: {reason}"), help));
             continue;
         }
-        let selection = plan.definitions.select(name, target);
+        let selection = plan.definitions().select(name, target);
         let winner = if kind == PolicyKind::Regular { selection.policy } else { selection.operator_policy }?;
         is_applied |= winner == policy && target != Target::Exchange;
         if winner != policy && winner.priority == policy.priority {
@@ -74,8 +74,8 @@ fn without_effect(plan: &Plan, kind: PolicyKind, policy: &Policy) -> Option<Prob
 
 /// A user of the scenario replaces the file's user of that name, and has every permission.
 fn check_shadowed_users(plan: &Plan, warnings: &mut Warnings<'_>) {
-    for (name, _) in plan.cluster.amqp_users(&plan.users).into_iter().filter(|_| plan.has_programs()) {
-        let mut permissions = plan.definitions.content.permissions.iter().filter(|it| it["user"] == name);
+    for (name, _) in plan.machines().amqp_users(&plan.users).into_iter().filter(|_| plan.has_programs()) {
+        let mut permissions = plan.definitions().content.permissions.iter().filter(|it| it["user"] == name);
         if permissions.any(|it| ["configure", "write", "read"].iter().any(|key| it[key] != ".*")) {
             let message = format!("the file's permissions of `{name}` are not applied: the scenario's users have all");
             warnings.add(&[FILE.into()], Problem::with_help(message, "give the scenario's user another name"));

@@ -20,7 +20,7 @@ fn no_follower(plan: &Plan, fault: &Fault) -> Option<Problem> {
     for selector in [targets].into_iter().chain(other_side) {
         selector.walk(&mut |part| {
             if let Selector::QueueFollower(name) = part {
-                classic = classic.or(plan.queueing.queue(name).filter(|it| it.queue_type == QueueType::Classic));
+                classic = classic.or(plan.queueing().queue(name).filter(|it| it.queue_type == QueueType::Classic));
             }
         });
     }

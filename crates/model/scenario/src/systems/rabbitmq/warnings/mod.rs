@@ -20,8 +20,8 @@ pub(crate) fn check_settings(plan: &Plan, warnings: &mut Warnings<'_>) {
 
 fn check_partition_handling(plan: &Plan, warnings: &mut Warnings<'_>) {
     const SETTING: &str = "cluster_partition_handling";
-    let pauses = |id| plan.cluster.broker_config(id).text(SETTING).as_deref() == Some("pause_minority");
-    if !plan.queueing.is_rabbitmq_3() && (1..=plan.cluster.brokers).any(pauses) {
+    let pauses = |id| plan.machines().broker_config(id).text(SETTING).as_deref() == Some("pause_minority");
+    if !plan.queueing().is_rabbitmq_3() && (1..=plan.machines().brokers).any(pauses) {
         let message =
             "RabbitMQ 4.2 does not pause a minority: with pause_minority, a node there only withholds confirms";
         let paths = [format!("cluster.config.{SETTING}"), "cluster".into()];

@@ -10,11 +10,11 @@ use crate::systems::rabbitmq::arguments::{
 };
 
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
-    for queue in &plan.queueing.queues {
+    for queue in &plan.queueing().queues {
         let problems = [
             (DEAD_LETTER_STRATEGY, unapplied_strategy(queue)),
             (OVERFLOW, unapplied_overflow(queue)),
-            (DEAD_LETTER_EXCHANGE, missing_target(&plan.queueing, queue)),
+            (DEAD_LETTER_EXCHANGE, missing_target(plan.queueing(), queue)),
         ];
         for (argument, problem) in problems {
             let Some(problem) = problem else { continue };

@@ -35,11 +35,12 @@ fn unroutable(plan: &Plan, producer: &Producer, publisher: &Publisher) -> Option
     if exchange.is_empty() && plan.undeclared.contains(&producer.topic) {
         return None;
     }
-    if !exchange.is_empty() && plan.queueing.exchange(exchange).is_none() && !plan.undeclared.is_empty() {
+    if !exchange.is_empty() && plan.queueing().exchange(exchange).is_none() && !plan.undeclared.is_empty() {
         return None;
     }
-    let has_no_route =
-        |k: &u32| plan.queueing.route(exchange, &publisher.routing_key_for(*k), &publisher.headers_for(*k)).is_empty();
+    let has_no_route = |k: &u32| {
+        plan.queueing().route(exchange, &publisher.routing_key_for(*k), &publisher.headers_for(*k)).is_empty()
+    };
     let key = publisher.routing_key_for(publisher.examined_keys(producer.keys).find(has_no_route)?);
     let result = if publisher.mandatory { "returns" } else { "drops" };
     let message = format!(
@@ -52,8 +53,8 @@ fn unroutable(plan: &Plan, producer: &Producer, publisher: &Publisher) -> Option
 fn too_large(plan: &Plan, producer: &Producer) -> Option<Problem> {
     const SETTING: &str = "max_message_size";
     let Payload::Bytes(size) = producer.payload else { return None };
-    let limits = (1..=plan.cluster.brokers).map(|id| plan.cluster.broker_config(id)).map(|config| {
-        if plan.queueing.is_rabbitmq_3() && !config.gives(SETTING) {
+    let limits = (1..=plan.machines().brokers).map(|id| plan.machines().broker_config(id)).map(|config| {
+        if plan.queueing().is_rabbitmq_3() && !config.gives(SETTING) {
             MAX_MESSAGE_BYTES_3
         } else {
             config.integer(SETTING)
