@@ -102,7 +102,10 @@ fn imports_and_inline_paths_count_as_uses_but_comments_and_inner_modules_do_not(
 fn branches_on_system(line: &str) -> bool {
     let code = line.split("//").next().unwrap_or(line);
     let is_variant = |path: &str| {
-        let variant = path.rsplit_once("::").filter(|(owner, _)| !owner.ends_with("Protocol"));
+        // The name of an enum has a capital, and that of a module has none.
+        let variant = path
+            .rsplit_once("::")
+            .filter(|(owner, _)| owner.contains(char::is_uppercase) && !owner.ends_with("Protocol"));
         variant.is_some_and(|(_, name)| matches!(name, "Kafka" | "RabbitMq" | "ActiveMq"))
     };
     let tests = [
@@ -155,6 +158,7 @@ fn variants_and_predicates_of_a_system_count_as_branches_but_comments_and_protoc
     assert!(branches_on_system("System::RabbitMq | System::ActiveMq => 5672,"));
     assert!(branches_on_system("if let Setup::Kafka(setup) = setup {"));
     assert!(branches_on_system("let item = if plan.has_queues() { a } else { b };"));
+    assert!(!branches_on_system("use original::kafka::release::Kafka;"));
     assert!(!branches_on_system("let port = table.port; // not System::Kafka"));
     assert!(!branches_on_system("Protocol::Kafka => kafka::KafkaChanges::new(),"));
 }
