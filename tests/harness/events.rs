@@ -35,7 +35,10 @@ fn assert_hits_emitter(outcome: &Outcome) -> &Event {
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}", outcome.record.reason);
     let began = outcome.events.iter().find(|event| is_late_fault(event)).expect("the fault fired");
     let cause = outcome.events.iter().find(|event| event.id == began.cause).expect("the trace is full");
-    assert!(matches!(began.kind, EventKind::FaultBegan { target, .. } if target == cause.node), "{began:?}");
+    assert!(
+        matches!(began.kind, EventKind::FaultBegan { target, .. } if target.only_node() == Some(cause.node)),
+        "{began:?}"
+    );
     assert_eq!(began.at, cause.at, "each task's poll takes time, so none ran in between");
     cause
 }

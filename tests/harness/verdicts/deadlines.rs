@@ -32,8 +32,9 @@ fn partition_that_cannot_recover_excuses_only_the_conditions_that_depend_on_it()
     }
 }
 
+/// Only some seeds order the shutdown and the next request so that five batches overtake the retry.
 fn retry_behind_five_batches(set: &[&str]) -> Outcome {
-    run(&resolve_text(&read_file("tests/cases/verdicts/retry-behind-five-batches.toml"), set, 2))
+    run(&resolve_text(&read_file("tests/cases/verdicts/retry-behind-five-batches.toml"), set, 4))
 }
 
 #[test]

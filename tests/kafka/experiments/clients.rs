@@ -2,7 +2,7 @@
 
 use ::outcome::Verdict;
 
-use super::{assert_blocked, outcome};
+use super::{assert_blocked, outcome, run_with_seed};
 
 #[test]
 #[ignore = "slow"]
@@ -90,7 +90,9 @@ fn a_producer_may_have_a_million_requests_in_flight() {
 #[test]
 #[ignore = "slow"]
 fn a_running_member_resumes_at_the_end_of_a_recreated_topic() {
-    let outcome = outcome("recreate", &[]);
+    // The skip is a race, which about a third of the seeds have.
+    let run = |set| run_with_seed("recreate", set, 5);
+    let outcome = run(&[]);
     let skipped = outcome.record.violations.iter().filter(|it| it.signature.ends_with("/topic-created-again")).count();
     assert!(skipped > 0, "{:?}", outcome.record.violations);
     // A cooperative member that commits manually stays in the group, finds its offset out of range, and reads every
@@ -99,7 +101,7 @@ fn a_running_member_resumes_at_the_end_of_a_recreated_topic() {
         r#"consumer.e.commit="after-processing""#,
         r#"consumer.e.config.partition.assignment.strategy="cooperative-sticky""#,
     ];
-    assert_eq!(self::outcome("recreate", &synchronous).record.verdict, Verdict::Pass);
+    assert_eq!(run(&synchronous).record.verdict, Verdict::Pass);
 }
 
 #[test]

@@ -1,6 +1,8 @@
-//! Writes and parses the `target` of a `FaultBegan` event, which is text in events and in trace files.
+//! Defines the `target` of a `FaultBegan` event, and its syntax in trace files.
 
 use std::fmt;
+
+use serde::{Serialize, Serializer};
 
 use crate::{Name, Partition};
 
@@ -8,8 +10,8 @@ const SEPARATOR: &str = ", ";
 /// Separates a partition from its new replicas.
 const TO: &str = " to ";
 
-/// The nodes, links or topic that a fault acts on. `Display` writes the text of the event.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+/// The nodes, links or topic that a fault acts on. `Display` writes the form that a trace file has.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum FaultTarget {
     /// `broker-1, broker-2`. The other side of an `isolate` fault is not listed.
     Nodes(NodeList),
@@ -41,7 +43,7 @@ pub enum FaultTarget {
 }
 
 /// The direction of the frames that a fault on links acts on.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Arrow {
     /// `->`
     Outbound,
@@ -61,15 +63,15 @@ impl Arrow {
     }
 }
 
-/// The nodes on one side of a fault. Keeps their text, so that parsing a target allocates nothing.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct NodeList(&'static str);
+/// The nodes on one side of a fault. Their list is interned, so that an event stays small.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct NodeList(Name);
 
 impl NodeList {
-    /// Lists these nodes, of which there is at least one.
+    /// Lists these nodes.
     pub fn new(nodes: &[Name]) -> NodeList {
         let names: Vec<&str> = nodes.iter().map(|node| node.as_str()).collect();
-        NodeList(Name::new(&names.join(SEPARATOR)).as_str())
+        NodeList(Name::new(&names.join(SEPARATOR)))
     }
 
     /// Returns the nodes in the order in which they were listed.
@@ -84,12 +86,17 @@ impl NodeList {
 
     fn texts(self) -> impl Iterator<Item = &'static str> {
         // Searching for one character is much faster than for the whole separator.
-        self.0.split(',').map(str::trim_ascii_start)
+        self.0.as_str().split_terminator(',').map(str::trim_ascii_start)
     }
 }
 
 impl FaultTarget {
-    /// Parses the `target` of a `FaultBegan` event. The event's `kind` is needed to tell a topic from a node.
+    /// The target of a fault that acts on one node.
+    pub fn node(node: Name) -> FaultTarget {
+        FaultTarget::Nodes(NodeList(node))
+    }
+
+    /// Parses the `target` of a stored `FaultBegan` event. The event's `kind` is needed to tell a topic from a node.
     pub fn parse(kind: Name, target: Name) -> FaultTarget {
         let text = target.as_str();
         let parsed = match kind.as_str() {
@@ -99,12 +106,15 @@ impl FaultTarget {
             "reassign" => parse_replicas(text),
             _ => parse_links(text),
         };
-        parsed.unwrap_or(FaultTarget::Nodes(NodeList(text)))
+        parsed.unwrap_or(FaultTarget::Nodes(NodeList(target)))
     }
 
-    /// Returns the text for a `FaultBegan` event.
-    pub fn to_name(self) -> Name {
-        Name::new(&self.to_string())
+    /// The node of a fault that acts on exactly one.
+    pub fn only_node(self) -> Option<Name> {
+        match self {
+            FaultTarget::Nodes(nodes) if nodes.texts().count() == 1 => Some(nodes.0),
+            _ => None,
+        }
     }
 
     /// Returns the nodes of the target, of both sides if it has two. A topic counts as the node of the same name.
@@ -121,16 +131,16 @@ impl FaultTarget {
         let (first, second) = match self {
             FaultTarget::Nodes(nodes) | FaultTarget::Replicas { brokers: nodes, .. } => (nodes, None),
             FaultTarget::Links { from, to, .. } => (from, Some(to)),
-            FaultTarget::Topic { name, .. } => (NodeList(name.as_str()), None),
+            FaultTarget::Topic { name, .. } => (NodeList(name), None),
         };
         std::iter::once(first).chain(second)
     }
 }
 
-fn parse_links(text: &'static str) -> Option<FaultTarget> {
+fn parse_links(text: &str) -> Option<FaultTarget> {
     [Arrow::Both, Arrow::Outbound, Arrow::Inbound].into_iter().find_map(|arrow| {
         let (from, to) = text.split_once(arrow.text())?;
-        Some(FaultTarget::Links { from: NodeList(from), arrow, to: NodeList(to) })
+        Some(FaultTarget::Links { from: NodeList(Name::new(from)), arrow, to: NodeList(Name::new(to)) })
     })
 }
 
@@ -139,14 +149,14 @@ fn parse_topic(text: &str) -> FaultTarget {
     FaultTarget::Topic { name: Name::new(name), details: details.map(Name::new) }
 }
 
-fn parse_replicas(text: &'static str) -> Option<FaultTarget> {
+fn parse_replicas(text: &str) -> Option<FaultTarget> {
     let (partition, rest) = text.split_once(TO)?;
     let (topic, index) = partition.rsplit_once('/')?;
     let throttled = rest.rsplit_once(SEPARATOR).filter(|(_, last)| last.contains(' '));
     let (brokers, details) = throttled.map_or((rest, None), |(brokers, details)| (brokers, Some(Name::new(details))));
     Some(FaultTarget::Replicas {
         partition: Partition::new(topic, index.parse().ok()?),
-        brokers: NodeList(brokers),
+        brokers: NodeList(Name::new(brokers)),
         details,
     })
 }
@@ -154,7 +164,7 @@ fn parse_replicas(text: &'static str) -> Option<FaultTarget> {
 impl fmt::Display for FaultTarget {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let details = match self {
-            FaultTarget::Nodes(nodes) => return f.write_str(nodes.0),
+            FaultTarget::Nodes(nodes) => return f.write_str(nodes.0.as_str()),
             FaultTarget::Links { from, arrow, to } => return write!(f, "{}{}{}", from.0, arrow.text(), to.0),
             FaultTarget::Topic { name, details } => {
                 f.write_str(name.as_str())?;
@@ -169,6 +179,12 @@ impl fmt::Display for FaultTarget {
     }
 }
 
+impl Serialize for FaultTarget {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -178,9 +194,10 @@ mod tests {
     }
 
     fn assert_round_trip(kind: &str, target: FaultTarget, text: &str, nodes: &[&str]) {
-        assert_eq!(target.to_name().as_str(), text);
+        assert_eq!(target.to_string(), text);
         assert_eq!(FaultTarget::parse(Name::new(kind), Name::new(text)), target);
         assert_eq!(target.nodes().map(Name::as_str).collect::<Vec<_>>(), nodes);
+        assert_eq!(target.only_node().is_some(), matches!(target, FaultTarget::Nodes(_)) && nodes.len() == 1);
         assert!(nodes.iter().all(|node| target.contains(Name::new(node))) && !target.contains(Name::new("broker")));
     }
 

@@ -1,14 +1,14 @@
 //! Defines every kind of event. These doc comments are the reference of the trace format (docs/reference/files.md#traces).
 //!
 //! `odradek explain KIND` prints the comment of an [`EventKind`] variant as plain text, so each is one line without
-//! links. Fields are small and typed, and names are interned. Adding a kind at the end is compatible; changing one
+//! links. Fields are small and typed, and names are interned. Adding a kind is compatible; changing one
 //! needs a new schema version.
 
 use serde::{Deserialize, Serialize};
 
 use crate::consumption::{Abandonment, GroupType, ShareOutcome};
 use crate::queue::{DeadLetter, Detector, DrainOutcome, PublishFailure, QueueType, RemovalReason, Settlement};
-use crate::{BrokerList, EventId, Journey, Name, Partition, Usage};
+use crate::{BrokerList, EventId, FaultTarget, Journey, Name, Partition, Subject, Usage};
 
 /// A phase of a run. The phases follow each other in this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -217,7 +217,8 @@ impl std::hash::Hash for Text {
 
 /// The kind of an event, with its data.
 ///
-/// Never reorder variants or fields: their order is part of the fingerprint.
+/// Variants are sorted by [`crate::Subsystem`]. Files store their names. Only the fingerprint depends on the order of
+/// variants and fields.
 #[derive(
     Clone,
     PartialEq,
@@ -236,7 +237,7 @@ impl std::hash::Hash for Text {
     strum(ascii_case_insensitive)
 )]
 pub enum EventKind {
-    // ---- the run
+    // ---- the run: phases, marks, notes and violations
     /// A phase of the run began.
     PhaseBegan {
         /// The new phase.
@@ -244,8 +245,64 @@ pub enum EventKind {
     },
     /// The run ended.
     RunEnded,
+    /// A process took a rare but legal path on purpose: a buggify mark fired, such as `broker/produce-times-out`.
+    Mark {
+        /// The name of the mark.
+        mark: Name,
+    },
+    /// The condition of one of the scenario's notes became true.
+    NoteShown {
+        /// The note's index in the scenario, from 0.
+        note: u32,
+    },
+    /// An oracle found a violation. The cause is the event that broke the property.
+    #[serde(deserialize_with = "crate::stored::read_violation")]
+    Violation {
+        /// The oracle's name, such as `lost-write`.
+        oracle: Name,
+        /// The key by which equal failures are grouped: the oracle, the kind of evidence and the step of the protocol,
+        /// such as `lost-write/acked-all/after-election`.
+        signature: Name,
+        /// The partition, queue or flow in which the violation occurred.
+        subject: Subject,
+        /// One sentence that describes the violation and its evidence.
+        summary: Box<str>,
+        /// The ids of other events that explain the violation, oldest first. Omitted if empty.
+        // A boxed slice would make each event 8 bytes larger.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        evidence: Box<Vec<EventId>>,
+    },
+    /// The steps of the first message that violates a flow, in a run with programs. The cause is the `Violation`.
+    JourneyTraced {
+        /// The rows of that message and of one that succeeded, and the mistake that they prove.
+        journey: Box<Journey>,
+    },
 
-    // ---- nodes
+    // ---- faults
+    /// A fault took effect.
+    #[serde(deserialize_with = "crate::stored::read_fault_began")]
+    FaultBegan {
+        /// The fault's id in the plan.
+        fault: Name,
+        /// The fault's kind, as scenarios write it, such as `partition`.
+        kind: Name,
+        /// The targets that the fault's selectors resolved to, such as `broker-1 -> broker-2, broker-3`.
+        target: FaultTarget,
+    },
+    /// A fault was healed.
+    FaultEnded {
+        /// The fault's id in the plan.
+        fault: Name,
+    },
+    /// A fault was due, but hit nothing.
+    FaultWithoutEffect {
+        /// The fault's id in the plan.
+        fault: Name,
+        /// The reason why the fault had no effect, as text.
+        reason: Name,
+    },
+
+    // ---- nodes and their processes
     /// A node's process started.
     NodeStarted {
         /// The number of earlier starts of this node.
@@ -274,31 +331,95 @@ pub enum EventKind {
         /// The number of unsynced directory changes (files created, renamed or deleted) that were lost.
         entries_lost: u32,
     },
-
-    // ---- faults
-    /// A fault took effect.
-    FaultBegan {
-        /// The fault's id in the plan.
-        fault: Name,
-        /// The fault's kind, as scenarios write it, such as `partition`.
-        kind: Name,
-        /// The targets that the fault's selectors resolved to, such as `broker-1 -> broker-2, broker-3`.
-        target: Name,
+    /// A broker or a controller hit an error on which Kafka's process exits. The node's `NodeStopped` follows.
+    FatalError {
+        /// The error's name, such as `metadata-lost`.
+        error: Name,
+        /// The reason, as Kafka would log it.
+        message: Box<str>,
     },
-    /// A fault was healed.
-    FaultEnded {
-        /// The fault's id in the plan.
-        fault: Name,
+    /// A store has broken a rule that keeps its data safe. Recorded only for the oracle `preconditions`.
+    StorageRuleBroken {
+        /// `not-durable` if the store relies on a file that a power loss could take, or `wrong-index` if an index contradicts its log.
+        rule: Name,
+        /// The file, and the action or the contradiction.
+        text: Box<str>,
     },
-    /// A fault was due, but hit nothing.
-    FaultWithoutEffect {
-        /// The fault's id in the plan.
-        fault: Name,
-        /// The reason why the fault had no effect, as text.
+    /// The use of a machine's network card or disk has changed. Measured once a second, and only if the scenario limits the resource.
+    ResourceUsed {
+        /// The resource, its use and its capacity in bytes, and its largest user.
+        usage: Usage,
+    },
+    /// A program ended by itself or after SIGTERM. The node's `NodeStopped` follows.
+    ProgramExited {
+        /// The way in which it ended, such as `exit status 1` or `signal 6`.
+        status: Name,
+        /// Whether the program had got SIGTERM.
+        was_requested: bool,
+    },
+    /// A program used something that the simulation does not provide, and continues.
+    ProgramWarned {
+        /// The kind of problem, such as `address-refused` or `unknown-call`.
+        problem: Name,
+        /// The address, system call or file.
+        subject: Name,
+    },
+    /// A program cannot be run or judged, which decides the run's verdict.
+    ProgramFailed {
+        /// The kind of problem, such as `not-found`, `spins` or `crash-loop`.
+        problem: Name,
+        /// The problem and its remedy, as text.
+        message: Box<str>,
+    },
+    /// A program began to accept connections.
+    ProgramListening {
+        /// The TCP port.
+        port: u16,
+    },
+    /// A server has started or recovered, and responds to requests.
+    ServerReady,
+    /// A node of the cluster started a process of the original broker.
+    ReleaseStarted {
+        /// The product and its version, such as `Kafka 4.3.2`.
+        release: Name,
+    },
+    /// A broker's failure detector changed its view of another broker.
+    PeerStatusChanged {
+        /// The other broker.
+        peer: Name,
+        /// The failure detector.
+        detector: Detector,
+        /// Whether the peer now counts as running.
+        reachable: bool,
+    },
+    /// A broker raised or cleared a resource alarm, which blocks publishers on all brokers.
+    AlarmChanged {
+        /// The resource: `memory` or `disk`.
+        resource: Name,
+        /// Whether the alarm is in effect.
+        active: bool,
+    },
+    /// A broker with `pause_minority` stopped serving because it is in a minority, or resumed.
+    MinorityPauseChanged {
+        /// Whether the broker has stopped serving.
+        paused: bool,
+    },
+    /// A shared store gave its lock to a broker, or took it back.
+    StoreLockChanged {
+        /// The broker.
+        holder: Name,
+        /// Whether the broker now holds the lock.
+        held: bool,
+        /// The reason: `acquired`, `reclaimed`, `released` or `lease-expired`.
         reason: Name,
     },
+    /// A broker with a shared store began or ceased to act as the primary.
+    PrimaryChanged {
+        /// False if the broker is a standby again.
+        is_primary: bool,
+    },
 
-    // ---- network
+    // ---- the network
     /// A connection was established. Each side records this event once.
     ConnectionOpened {
         /// The connection's id, unique in the run and equal on both sides.
@@ -330,6 +451,470 @@ pub enum EventKind {
     FrameDropped(FrameInfo),
     /// A fault holds back a frame, which may still be delivered later. The cause is the fault.
     FrameHeld(FrameInfo),
+    /// A request got no response within its timeout. The cause is the request's `FrameSent`.
+    RequestTimedOut {
+        /// The node that the request was sent to.
+        peer: Name,
+        /// The name of the request's API.
+        api: Name,
+        /// The request's correlation id.
+        correlation: i32,
+    },
+    /// A node closes a client's connection instead of responding. The protocol does not tell the client why.
+    ClientDropped {
+        /// The client.
+        peer: Name,
+        /// The reason, such as an unsupported version of a request.
+        reason: Box<str>,
+    },
+    /// A broker refuses a login, or a request for a feature that Odradek does not serve.
+    RequestRefused {
+        /// The client.
+        peer: Name,
+        /// The name of the feature or the user, and the remedy. Never contains a password.
+        reason: Box<str>,
+    },
+
+    // ---- services, programs, stubs and callers
+    /// A user's service reported a fact with `did`, such as `invoiced 17`.
+    Did {
+        /// The action, such as `invoiced`.
+        what: Name,
+        /// The object of the action, as the service formatted it, such as `17`.
+        id: Box<str>,
+    },
+    /// A program wrote a line of output.
+    ProgramPrinted {
+        /// Whether the line went to standard error and not to standard output.
+        is_stderr: bool,
+        /// The line, without its line break.
+        line: Box<str>,
+    },
+    /// A stub received an HTTP request.
+    HttpRequested {
+        /// The node that sent the request.
+        client: Name,
+        /// The request's method.
+        method: Name,
+        /// The request's path and query.
+        path: Box<str>,
+        /// The status code of the response.
+        status: u16,
+    },
+    /// A query of the final read succeeded. Its rows follow as facts.
+    QueryRan {
+        /// The query's name in the scenario.
+        query: Name,
+        /// The number of rows.
+        rows: u64,
+    },
+    /// A caller began an attempt of an HTTP request.
+    CallSent {
+        /// The request's number at its caller, from 0.
+        call: u64,
+        /// The attempt's number, from 1.
+        attempt: u32,
+        /// The request's method.
+        method: Name,
+        /// The request's URL.
+        url: Box<str>,
+    },
+    /// An attempt of a caller ended.
+    CallEnded {
+        /// The request's number at its caller, from 0.
+        call: u64,
+        /// The status code of the response, or 0 without one.
+        status: u16,
+        /// The reason why there is no response, such as `timed out`; empty if there is one.
+        error: Name,
+    },
+    /// A fact may or may not hold, since its request was sent and got no response or a server's error.
+    MayHaveDone {
+        /// The action, as in `Did`.
+        what: Name,
+        /// The object of the action, as in `Did`.
+        id: Box<str>,
+    },
+    /// A program reached the step for which a fault waits. The fault's `FaultBegan` follows.
+    StepReached {
+        /// The step's name, such as `COMMIT to db`.
+        step: Name,
+        /// Whether the step has yet to take effect.
+        is_before: bool,
+    },
+
+    // ---- Kafka's clients (the event's node is the client)
+    /// A consumer received a successful JoinGroup response and is a member of that generation.
+    GroupJoined {
+        /// The consumer group's id.
+        group: Name,
+        /// The consumer's member id.
+        member: Name,
+        /// The generation id in the response.
+        generation: i32,
+        /// Whether the consumer is the group leader, which computes the assignment.
+        leads: bool,
+        /// The name of the assignor that the coordinator selected.
+        protocol: Name,
+    },
+    /// A consumer was assigned partitions. Corresponds to its rebalance listener's `onPartitionsAssigned`.
+    PartitionsAssigned {
+        /// The consumer group's id.
+        group: Name,
+        /// The consumer's member id.
+        member: Name,
+        /// The generation id of the assignment.
+        generation: i32,
+        /// The newly added partitions, without those that the consumer already owned.
+        partitions: Box<[Partition]>,
+    },
+    /// A consumer gave up partitions. Corresponds to `onPartitionsRevoked` or `onPartitionsLost`.
+    PartitionsRevoked {
+        /// The consumer group's id.
+        group: Name,
+        /// The consumer's member id.
+        member: Name,
+        /// The generation id in which the consumer owned the partitions.
+        generation: i32,
+        /// Whether the partitions were lost rather than revoked, so that other members may already own them.
+        lost: bool,
+        /// The revoked or lost partitions.
+        partitions: Box<[Partition]>,
+    },
+    /// A consumer received the acknowledgement of an offset commit.
+    CommitAcked {
+        /// The consumer group's id.
+        group: Name,
+        /// The consumed partition.
+        partition: Partition,
+        /// The committed offset, which is that of the next record to read.
+        offset: i64,
+        /// The generation id in the request, or -1.
+        generation: i32,
+    },
+    /// A consumer's offset commit failed. A commit that got no response may have been stored anyway.
+    CommitFailed {
+        /// The consumer group's id.
+        group: Name,
+        /// The consumed partition.
+        partition: Partition,
+        /// The offset that the consumer tried to commit.
+        offset: i64,
+        /// The generation id in the request, or -1.
+        generation: i32,
+        /// The name of the error.
+        error: Name,
+    },
+    /// A producer received its producer id (InitProducerId).
+    ProducerInitialized {
+        /// The assigned producer id.
+        producer_id: i64,
+        /// The assigned producer epoch.
+        producer_epoch: i16,
+    },
+    /// A service passed a record to its producer.
+    RecordSent {
+        /// The destination partition.
+        partition: Partition,
+        /// The record's number at its client, from 0. This is not Kafka's sequence number of a batch.
+        sequence: u64,
+        /// A hash of the record's key, to check that records with equal keys stay in order.
+        key: u32,
+        /// The record's key, value and timestamp in a full trace, otherwise `null`.
+        text: Text,
+    },
+    /// A producer's buffer has no room for the next record. The service blocks for at most `max.block.ms`.
+    ProducerFull {
+        /// The destination partition of the waiting record.
+        partition: Partition,
+    },
+    /// A producer stopped blocking its service: the buffer has room again, or the waiting record failed.
+    ProducerFreed {
+        /// The destination partition of the record that waited.
+        partition: Partition,
+    },
+    /// A producer reported a record as acknowledged. With `acks=0`, the record was only handed to the network.
+    RecordAcked {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The record's offset, or -1 with `acks=0`.
+        offset: i64,
+        /// The record's number at its client, as in its `RecordSent`.
+        sequence: u64,
+    },
+    /// A producer reported a record as failed, and the record is certainly not in the log.
+    RecordFailed {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The record's number at its client, as in its `RecordSent`.
+        sequence: u64,
+        /// The name of the error.
+        error: Name,
+    },
+    /// A producer reported a record as failed, but the record may be in the log anyway.
+    RecordUnknown {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The record's number at its client, as in its `RecordSent`.
+        sequence: u64,
+        /// The name of the error.
+        error: Name,
+    },
+    /// A consumer's poll returned a record.
+    RecordPolled {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The record's offset.
+        offset: i64,
+        /// The record's number at its producer, as in its `RecordSent`.
+        sequence: u64,
+        /// The node that produced the record.
+        producer: Name,
+        /// The leader epoch of the record's batch.
+        leader_epoch: i32,
+        /// A hash of the record's key, as in its `RecordSent`.
+        key: u32,
+    },
+    /// A service finished processing a record, such as by sending a mail.
+    RecordProcessed {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The record's offset.
+        offset: i64,
+        /// The record's number at its producer, as in its `RecordSent`.
+        sequence: u64,
+        /// The node that produced the record.
+        producer: Name,
+        /// A hash of the record's key, as in its `RecordSent`.
+        key: u32,
+    },
+    /// A consumer's position changed other than by reading: initialization, seek, offset reset or log truncation.
+    PositionReset {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The previous position, or -1 if the consumer had none.
+        from: i64,
+        /// The new position: the offset of the next record to read.
+        to: i64,
+        /// The reason: `initial`, `committed`, `out-of-range`, `log-truncation` or `seek`.
+        reason: Name,
+    },
+    /// A producer began a transaction. The records that it sends from now on belong to the transaction.
+    TransactionBegan {
+        /// The producer's `transactional.id`.
+        id: Name,
+    },
+    /// A producer learned that its transaction was committed or aborted.
+    TransactionEnded {
+        /// The producer's `transactional.id`.
+        id: Name,
+        /// True if the transaction was committed, false if it was aborted.
+        committed: bool,
+    },
+    /// A transactional producer or a group member got a fatal error, and can only be closed.
+    ClientFailed {
+        /// Kafka's name of the error, such as `PRODUCER_FENCED`.
+        error: Name,
+    },
+    /// A consumer stopped fetching a partition after an error. Only a seek or a new assignment resumes it.
+    FetchStopped {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The consumer's position, or -1 if it has none.
+        offset: i64,
+        /// The name of the error, such as `CORRUPT_MESSAGE`.
+        error: Name,
+    },
+    /// A share consumer's poll returned a record.
+    ShareRecordReceived {
+        /// The group's id.
+        group: Name,
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The record's offset.
+        offset: i64,
+        /// The record's number at its producer, as in its `RecordSent`.
+        sequence: u64,
+        /// The node that produced the record.
+        producer: Name,
+        /// The number of this delivery, from 1.
+        delivery_count: u16,
+    },
+    /// A service finished working on a record of a share group.
+    ShareRecordProcessed {
+        /// The group's id.
+        group: Name,
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The record's offset.
+        offset: i64,
+        /// The record's number at its producer, as in its `RecordSent`.
+        sequence: u64,
+        /// The node that produced the record.
+        producer: Name,
+        /// False if the service failed on the record.
+        succeeded: bool,
+    },
+    /// A share consumer got the result of its acknowledgement of a range of records.
+    ShareAcknowledged {
+        /// The group's id.
+        group: Name,
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The first offset.
+        first: i64,
+        /// The last offset.
+        last: i64,
+        /// The consumer's decision.
+        outcome: ShareOutcome,
+        /// Kafka's name of the error; empty if the acknowledgement succeeded.
+        error: Name,
+    },
+    /// A Kafka consumer failed on a record.
+    ProcessingFailed {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The record's offset.
+        offset: i64,
+        /// The record's number at its producer, as in its `RecordSent`.
+        sequence: u64,
+        /// The node that produced the record.
+        producer: Name,
+        /// The number of this attempt by this process, from 1.
+        attempt: u32,
+    },
+    /// A Kafka consumer gave up on a record, and goes on with the next.
+    RecordAbandoned {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The record's offset.
+        offset: i64,
+        /// The record's number at its producer, as in its `RecordSent`.
+        sequence: u64,
+        /// The node that produced the record.
+        producer: Name,
+        /// The consumer's action.
+        action: Abandonment,
+        /// The topic that has acknowledged a copy of the record; empty if it was skipped.
+        to: Name,
+    },
+
+    // ---- the clients of queues (the event's node is the client)
+    /// A service gave a message to its client, or the client published it again.
+    MessagePublished {
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// The message's number at its producer, from 0.
+        sequence: u64,
+        /// The exchange's name; empty for the default exchange.
+        exchange: Name,
+        /// The routing key.
+        routing_key: Name,
+        /// The number of earlier attempts. The first is recorded even if the client has no connection yet.
+        attempt: u32,
+        /// The message's content; only in full traces.
+        text: Text,
+    },
+    /// A publisher got the broker's confirm for a message that was not returned.
+    MessageConfirmed {
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+    },
+    /// A publisher without confirms wrote a message to its connection, and considers it sent.
+    MessageSentUnconfirmed {
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+    },
+    /// An attempt to publish a message ended without a confirm.
+    PublishFailed {
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// The reason, which decides whether the message may still arrive.
+        reason: PublishFailure,
+        /// Whether the client will publish the message again.
+        will_retry: bool,
+    },
+    /// A publisher got Connection.Blocked or Connection.Unblocked.
+    PublisherBlocked {
+        /// Whether the broker has stopped reading from the connection.
+        blocked: bool,
+    },
+    /// A client's Basic.Consume succeeded.
+    SubscriptionStarted {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The node that the client is connected to.
+        broker: Name,
+    },
+    /// A client's subscription ended. The client can no longer settle its deliveries, unless the reason is `cancelled`.
+    SubscriptionEnded {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The reason: `cancelled` (by the broker), `channel-closed`, `connection-lost` or `closed` (by the client).
+        reason: Name,
+    },
+    /// A client received a delivery. Its service processes the message later.
+    MessageReceived {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// The delivery's tag on its channel.
+        delivery_tag: u64,
+        /// The delivery's `redelivered` flag.
+        redelivered: bool,
+        /// The header `x-delivery-count`; 0 if it is absent.
+        delivery_count: u32,
+        /// The number of times that the message was dead-lettered, by the header `x-death`.
+        deaths: u32,
+    },
+    /// A service finished working on a delivery.
+    MessageProcessed {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// The delivery's tag on its channel.
+        delivery_tag: u64,
+        /// False if the service failed on the message.
+        succeeded: bool,
+    },
+    /// A client sent an ack, nack or reject. The broker does not respond, and may never get it.
+    MessageSettled {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// The delivery's tag on its channel.
+        delivery_tag: u64,
+        /// The client's decision.
+        outcome: Settlement,
+    },
+    /// The final read found a message in a queue.
+    MessageDrained {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+    },
+    /// The final read of a queue ended.
+    QueueDrained {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// Whether the read reached the end of the queue.
+        outcome: DrainOutcome,
+    },
+    /// A consumer of a queue gave up on a message, and acknowledges it.
+    MessageAbandoned {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// The consumer's action.
+        action: Abandonment,
+        /// The queue that has confirmed a copy of the message; empty if it was skipped.
+        to: Name,
+    },
 
     // ---- ZooKeeper
     /// A ZooKeeper ensemble member changed its role.
@@ -419,8 +1004,20 @@ pub enum EventKind {
         /// The kind of change. A change of the znode's children is reported as `DataChanged`.
         change: ZnodeChange,
     },
+    /// A member of the ensemble flushed (fsynced) its transaction log. Recorded only for the oracle `preconditions`.
+    ZabFlushed {
+        /// The last durable transaction.
+        zxid: u64,
+        /// The number of members in the ensemble.
+        members: u32,
+    },
+    /// A member of the ensemble has read its transaction log at a start. Recorded only for the oracle `preconditions`.
+    ZabRecovered {
+        /// The last transaction in the log or the snapshot.
+        zxid: u64,
+    },
 
-    // ---- metadata quorum (KRaft); brokers follow it too
+    // ---- the metadata quorum (KRaft); brokers follow it too
     /// A replica of KRaft's metadata log changed its role or its epoch.
     QuorumRoleChanged {
         /// The replica's role after the change.
@@ -456,6 +1053,48 @@ pub enum EventKind {
         /// The replica's current epoch.
         epoch: i32,
     },
+    /// A voter of KRaft's metadata quorum read its log and its election state at startup.
+    VoterLoaded {
+        /// The voter's node id.
+        id: i32,
+        /// The number of voters in the quorum.
+        voters: u32,
+        /// The epoch in which the voter starts.
+        epoch: i32,
+        /// The epoch of the log's last record.
+        last_epoch: i32,
+        /// The log end offset.
+        log_end: i64,
+        /// The end offset (exclusive) of the latest snapshot, or 0.
+        snapshot_end: i64,
+        /// The voter's `controller.quorum.fetch.timeout.ms`.
+        fetch_timeout_ms: u32,
+    },
+    /// A voter of KRaft's metadata quorum responded to a candidate with its vote. Pre-votes are not recorded.
+    VoteGranted {
+        /// The candidate's node id.
+        candidate: i32,
+        /// The epoch of the election.
+        epoch: i32,
+    },
+    /// A voter flushed (fsynced) its replica of KRaft's metadata log.
+    MetadataFlushed {
+        /// The offset below which all records are durable.
+        to: i64,
+    },
+    /// A replica of KRaft's metadata log encoded the metadata that it has applied as a snapshot (KIP-630).
+    MetadataSnapshotTaken {
+        /// The snapshot's end offset (exclusive).
+        to: i64,
+        /// The epoch in the snapshot's id.
+        epoch: i32,
+        /// A hash of the metadata that the replica has applied.
+        applied: u64,
+        /// A hash of the metadata that results from decoding the snapshot; 0 if that fails.
+        decoded: u64,
+    },
+
+    // ---- Kafka's controller
     /// The KRaft controller fenced a broker, which may no longer lead partitions or be in an ISR.
     BrokerFenced {
         /// The id of the fenced broker.
@@ -470,14 +1109,11 @@ pub enum EventKind {
         /// The broker epoch of its registration.
         broker_epoch: i64,
     },
-
     /// The KRaft controller deleted a topic from the metadata. Brokers then delete their replicas.
     TopicDeleted {
         /// The name of the deleted topic.
         topic: Name,
     },
-
-    // ---- controller
     /// A broker became the controller (ZooKeeper mode), or a controller became the active one (KRaft).
     ControllerElected {
         /// The new controller epoch.
@@ -552,6 +1188,49 @@ pub enum EventKind {
         broker_epoch: i64,
         /// Kafka's name of the error in the response.
         error: Name,
+    },
+    /// The KRaft controller committed a broker's registration.
+    RegistrationStored {
+        /// The id of the broker.
+        broker: i32,
+        /// The broker epoch of the registration.
+        broker_epoch: i64,
+        /// The partitions that have the broker among their eligible leader replicas afterwards.
+        eligible_for: Box<[Partition]>,
+    },
+    /// The KRaft controller began a broker's controlled shutdown. The broker may no longer be elected or join an ISR.
+    ControlledShutdownBegan {
+        /// The id of the broker.
+        broker: i32,
+        /// The broker epoch of its registration.
+        broker_epoch: i64,
+    },
+    /// The `LeadershipDecided` that follows has eligible leader replicas or a last known leader (KIP-966).
+    EligibleReplicasStored {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The broker ids of the eligible leader replicas (ELR).
+        eligible: BrokerList,
+        /// The last leader's broker id, if the ISR is empty.
+        last_known: BrokerList,
+    },
+    /// The marker of the preceding `TransactionMarked` has this coordinator epoch.
+    MarkerEpochStored {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The marker's offset.
+        offset: i64,
+        /// The marker's producer id.
+        producer_id: i64,
+        /// The epoch of the transaction coordinator that sent the marker.
+        coordinator_epoch: i32,
+    },
+    /// The deletion of the topic with this id is committed in KRaft. A trace may report it more than once.
+    TopicIdDeleted {
+        /// The topic's name.
+        topic: Name,
+        /// The lower half of the topic's id (KIP-516).
+        topic_id: u64,
     },
 
     // ---- replicas (the event's node is the replica's broker)
@@ -767,8 +1446,67 @@ pub enum EventKind {
         /// The node that sent the request.
         client: Name,
     },
+    /// A leader appended a commit or abort marker, which ends a producer's transaction in that partition.
+    TransactionMarked {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The marker's offset.
+        offset: i64,
+        /// The marker's producer id.
+        producer_id: i64,
+        /// The marker's producer epoch.
+        producer_epoch: i16,
+        /// True for a commit marker, false for an abort marker.
+        committed: bool,
+    },
+    /// A KRaft broker creates a replica of the topic with this id. Its metadata may be older than the topic's deletion.
+    TopicIdApplied {
+        /// The topic's name.
+        topic: Name,
+        /// The lower half of the topic's id (KIP-516).
+        topic_id: u64,
+    },
+    /// A leader learns from the coordinator that a partition is in the producer's transaction (KIP-890).
+    TransactionVerified {
+        /// The partition that the producer writes to.
+        partition: Partition,
+        /// The id of the transaction's producer.
+        producer_id: i64,
+    },
+    /// The age of a producer's batch that a leader has appended, by which the producer expires. Emitted only if
+    /// `producer.id.expiration.ms` is below its default, or the age is half of it.
+    BatchTimestamped {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The offset of the batch's first record.
+        base_offset: i64,
+        /// The batch's leader epoch.
+        leader_epoch: i32,
+        /// The leader's time minus the batch's largest timestamp, in milliseconds.
+        age_ms: i64,
+    },
+    /// A replica takes a role with this producer state. Recorded only for the oracle `preconditions`.
+    ProducersListed {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// Each producer's id, its epoch, and the offset of its last record in that epoch or -1.
+        producers: Box<[(i64, i16, i64)]>,
+    },
+    /// A replica deleted segments because of a retention limit. Follows its `LogStartMoved`.
+    RetentionApplied {
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The first offset that the limit keeps.
+        to: i64,
+        /// The topic's setting: `retention.ms` or `retention.bytes`.
+        setting: Name,
+        /// The setting's value at this broker.
+        limit: i64,
+        /// The topic's `message.timestamp.type`.
+        timestamp_type: Name,
+    },
 
-    // ---- groups (the event's node is the coordinator's broker)
+    // ---- group and transaction coordinators (the event's node is the coordinator's broker)
     /// A broker loaded a partition of `__consumer_offsets` and is now the coordinator of its groups.
     CoordinatorLoaded {
         /// The partition of `__consumer_offsets`.
@@ -899,206 +1637,6 @@ pub enum EventKind {
         /// The node that sent the request.
         client: Name,
     },
-
-    // ---- clients (the event's node is the client)
-    /// A consumer received a successful JoinGroup response and is a member of that generation.
-    GroupJoined {
-        /// The consumer group's id.
-        group: Name,
-        /// The consumer's member id.
-        member: Name,
-        /// The generation id in the response.
-        generation: i32,
-        /// Whether the consumer is the group leader, which computes the assignment.
-        leads: bool,
-        /// The name of the assignor that the coordinator selected.
-        protocol: Name,
-    },
-    /// A consumer was assigned partitions. Corresponds to its rebalance listener's `onPartitionsAssigned`.
-    PartitionsAssigned {
-        /// The consumer group's id.
-        group: Name,
-        /// The consumer's member id.
-        member: Name,
-        /// The generation id of the assignment.
-        generation: i32,
-        /// The newly added partitions, without those that the consumer already owned.
-        partitions: Box<[Partition]>,
-    },
-    /// A consumer gave up partitions. Corresponds to `onPartitionsRevoked` or `onPartitionsLost`.
-    PartitionsRevoked {
-        /// The consumer group's id.
-        group: Name,
-        /// The consumer's member id.
-        member: Name,
-        /// The generation id in which the consumer owned the partitions.
-        generation: i32,
-        /// Whether the partitions were lost rather than revoked, so that other members may already own them.
-        lost: bool,
-        /// The revoked or lost partitions.
-        partitions: Box<[Partition]>,
-    },
-    /// A consumer received the acknowledgement of an offset commit.
-    CommitAcked {
-        /// The consumer group's id.
-        group: Name,
-        /// The consumed partition.
-        partition: Partition,
-        /// The committed offset, which is that of the next record to read.
-        offset: i64,
-        /// The generation id in the request, or -1.
-        generation: i32,
-    },
-    /// A consumer's offset commit failed. A commit that got no response may have been stored anyway.
-    CommitFailed {
-        /// The consumer group's id.
-        group: Name,
-        /// The consumed partition.
-        partition: Partition,
-        /// The offset that the consumer tried to commit.
-        offset: i64,
-        /// The generation id in the request, or -1.
-        generation: i32,
-        /// The name of the error.
-        error: Name,
-    },
-    /// A producer received its producer id (InitProducerId).
-    ProducerInitialized {
-        /// The assigned producer id.
-        producer_id: i64,
-        /// The assigned producer epoch.
-        producer_epoch: i16,
-    },
-    /// A service passed a record to its producer.
-    RecordSent {
-        /// The destination partition.
-        partition: Partition,
-        /// The record's number at its client, from 0. This is not Kafka's sequence number of a batch.
-        sequence: u64,
-        /// A hash of the record's key, to check that records with equal keys stay in order.
-        key: u32,
-        /// The record's key, value and timestamp in a full trace, otherwise `null`.
-        text: Text,
-    },
-    /// A producer's buffer has no room for the next record. The service blocks for at most `max.block.ms`.
-    ProducerFull {
-        /// The destination partition of the waiting record.
-        partition: Partition,
-    },
-    /// A producer stopped blocking its service: the buffer has room again, or the waiting record failed.
-    ProducerFreed {
-        /// The destination partition of the record that waited.
-        partition: Partition,
-    },
-    /// A producer reported a record as acknowledged. With `acks=0`, the record was only handed to the network.
-    RecordAcked {
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The record's offset, or -1 with `acks=0`.
-        offset: i64,
-        /// The record's number at its client, as in its `RecordSent`.
-        sequence: u64,
-    },
-    /// A producer reported a record as failed, and the record is certainly not in the log.
-    RecordFailed {
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The record's number at its client, as in its `RecordSent`.
-        sequence: u64,
-        /// The name of the error.
-        error: Name,
-    },
-    /// A producer reported a record as failed, but the record may be in the log anyway.
-    RecordUnknown {
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The record's number at its client, as in its `RecordSent`.
-        sequence: u64,
-        /// The name of the error.
-        error: Name,
-    },
-    /// A consumer's poll returned a record.
-    RecordPolled {
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The record's offset.
-        offset: i64,
-        /// The record's number at its producer, as in its `RecordSent`.
-        sequence: u64,
-        /// The node that produced the record.
-        producer: Name,
-        /// The leader epoch of the record's batch.
-        leader_epoch: i32,
-        /// A hash of the record's key, as in its `RecordSent`.
-        key: u32,
-    },
-    /// A service finished processing a record, such as by sending a mail.
-    RecordProcessed {
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The record's offset.
-        offset: i64,
-        /// The record's number at its producer, as in its `RecordSent`.
-        sequence: u64,
-        /// The node that produced the record.
-        producer: Name,
-        /// A hash of the record's key, as in its `RecordSent`.
-        key: u32,
-    },
-    /// A consumer's position changed other than by reading: initialization, seek, offset reset or log truncation.
-    PositionReset {
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The previous position, or -1 if the consumer had none.
-        from: i64,
-        /// The new position: the offset of the next record to read.
-        to: i64,
-        /// The reason: `initial`, `committed`, `out-of-range`, `log-truncation` or `seek`.
-        reason: Name,
-    },
-    /// A request got no response within its timeout. The cause is the request's `FrameSent`.
-    RequestTimedOut {
-        /// The node that the request was sent to.
-        peer: Name,
-        /// The name of the request's API.
-        api: Name,
-        /// The request's correlation id.
-        correlation: i32,
-    },
-
-    // ---- marks, facts, notes and violations
-    /// A process took a rare but legal path on purpose: a buggify mark fired, such as `broker/produce-times-out`.
-    Mark {
-        /// The name of the mark.
-        mark: Name,
-    },
-    /// A user's service reported a fact with `did`, such as `invoiced 17`.
-    Did {
-        /// The action, such as `invoiced`.
-        what: Name,
-        /// The object of the action, as the service formatted it, such as `17`.
-        id: Box<str>,
-    },
-    /// The condition of one of the scenario's notes became true.
-    NoteShown {
-        /// The note's index in the scenario, from 0.
-        note: u32,
-    },
-    /// An oracle found a violation. The cause is the event that broke the property.
-    Violation {
-        /// The oracle's name, such as `lost-write`.
-        oracle: Name,
-        /// The key by which equal failures are grouped: the oracle, the kind of evidence and the step of the protocol,
-        /// such as `lost-write/acked-all/after-election`.
-        signature: Name,
-        /// One sentence that describes the violation and its evidence.
-        summary: Box<str>,
-        /// The ids of other events that explain the violation, oldest first. Omitted if empty.
-        #[serde(default, skip_serializing_if = "<[EventId]>::is_empty")]
-        evidence: Box<[EventId]>,
-    },
-
-    // ---- transactions; new kinds go last, because a kind's index is part of the fingerprint
     /// A transaction coordinator stored a new state of a transaction.
     TransactionStored {
         /// The producer's `transactional.id`.
@@ -1112,31 +1650,6 @@ pub enum EventKind {
         /// The partitions that were added to the transaction.
         partitions: Box<[Partition]>,
     },
-    /// A leader appended a commit or abort marker, which ends a producer's transaction in that partition.
-    TransactionMarked {
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The marker's offset.
-        offset: i64,
-        /// The marker's producer id.
-        producer_id: i64,
-        /// The marker's producer epoch.
-        producer_epoch: i16,
-        /// True for a commit marker, false for an abort marker.
-        committed: bool,
-    },
-    /// A producer began a transaction. The records that it sends from now on belong to the transaction.
-    TransactionBegan {
-        /// The producer's `transactional.id`.
-        id: Name,
-    },
-    /// A producer learned that its transaction was committed or aborted.
-    TransactionEnded {
-        /// The producer's `transactional.id`.
-        id: Name,
-        /// True if the transaction was committed, false if it was aborted.
-        committed: bool,
-    },
     /// A coordinator began to abort a transaction that was open for longer than `transaction.timeout.ms`.
     TransactionTimedOut {
         /// The producer's `transactional.id`.
@@ -1144,139 +1657,126 @@ pub enum EventKind {
         /// The producer's `transaction.timeout.ms`, in milliseconds.
         timeout_ms: i32,
     },
-
-    // ---- errors that clients do not retry
-    /// A transactional producer or a group member got a fatal error, and can only be closed.
-    ClientFailed {
-        /// Kafka's name of the error, such as `PRODUCER_FENCED`.
-        error: Name,
+    /// A coordinator created, loaded or converted a group. A group without this event is classic.
+    GroupTypeChanged {
+        /// The group's id.
+        group: Name,
+        /// The group's protocol.
+        group_type: GroupType,
     },
-    /// A consumer stopped fetching a partition after an error. Only a seek or a new assignment resumes it.
-    FetchStopped {
+    /// A coordinator computed a new target assignment for a member of a consumer group (KIP-848) or a share group.
+    TargetAssigned {
+        /// The group's id.
+        group: Name,
+        /// The member id.
+        member: Name,
+        /// The epoch of the target assignment.
+        epoch: i32,
+        /// The member's whole target.
+        partitions: Box<[Partition]>,
+    },
+    /// A coordinator stored a new epoch or assignment of a member of a consumer group (KIP-848) or a share group.
+    MemberReconciled {
+        /// The group's id.
+        group: Name,
+        /// The member id.
+        member: Name,
+        /// The member epoch; -2 for a static member that has left.
+        epoch: i32,
+        /// The partitions that the member may use.
+        assigned: Box<[Partition]>,
+        /// The partitions that the member must give up, and that no other member can get yet.
+        revoking: Box<[Partition]>,
+    },
+    /// A partition's leader read a share group's state from the share coordinator. Earlier acquisitions are void.
+    SharePartitionLoaded {
+        /// The group's id.
+        group: Name,
         /// The partition, written `topic/index`.
         partition: Partition,
-        /// The consumer's position, or -1 if it has none.
-        offset: i64,
-        /// The name of the error, such as `CORRUPT_MESSAGE`.
-        error: Name,
+        /// The first offset that is not finished.
+        start_offset: i64,
+        /// The partition's leader epoch.
+        leader_epoch: i32,
+    },
+    /// A partition's leader locked a range of records for a member of a share group. The range may contain offsets without a record.
+    ShareRecordsAcquired {
+        /// The group's id.
+        group: Name,
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The first offset.
+        first: i64,
+        /// The last offset.
+        last: i64,
+        /// The member id.
+        member: Name,
+        /// The node that the member runs on.
+        client: Name,
+        /// The number of this delivery, from 1.
+        delivery_count: u16,
+    },
+    /// A partition's leader ended the acquisition of a range of records, or passed over them. Recorded once the share coordinator has stored it.
+    ShareRecordsSettled {
+        /// The group's id.
+        group: Name,
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The first offset.
+        first: i64,
+        /// The last offset.
+        last: i64,
+        /// The member that held the records, or empty.
+        member: Name,
+        /// The reason.
+        outcome: ShareOutcome,
+        /// Whether the records are never delivered again. A release or an expiry finishes them at the delivery limit.
+        is_finished: bool,
+    },
+    /// A partition's leader restarted the locks of a range of records (KIP-1222).
+    ShareLocksRenewed {
+        /// The group's id.
+        group: Name,
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The first offset.
+        first: i64,
+        /// The last offset.
+        last: i64,
+        /// The member id.
+        member: Name,
+    },
+    /// A share coordinator stored the state of a group's partition in `__share_group_state`.
+    ShareStateStored {
+        /// The group's id.
+        group: Name,
+        /// The partition, written `topic/index`.
+        partition: Partition,
+        /// The first offset that is not finished; -1 until a leader has chosen it.
+        start_offset: i64,
+        /// The epoch of the state, which a reset of the offsets raises.
+        state_epoch: i32,
+    },
+    /// A group coordinator replicated the offsets of a TxnOffsetCommit. They take effect when the transaction commits.
+    OffsetsStaged {
+        /// The consumer group's id.
+        group: Name,
+        /// The id of the transaction's producer.
+        producer_id: i64,
+        /// The offset of the first commit record in its partition of `__consumer_offsets`.
+        at: i64,
+        /// The consumed partitions.
+        partitions: Box<[Partition]>,
+    },
+    /// The preceding `OffsetServed` responds to a request for stable offsets (KIP-447).
+    StableOffsetServed {
+        /// The consumer group's id.
+        group: Name,
+        /// The consumed partition.
+        partition: Partition,
     },
 
-    // ---- errors that end a process
-    /// A broker or a controller hit an error on which Kafka's process exits. The node's `NodeStopped` follows.
-    FatalError {
-        /// The error's name, such as `metadata-lost`.
-        error: Name,
-        /// The reason, as Kafka would log it.
-        message: Box<str>,
-    },
-
-    // ---- queues: clients
-    /// A service gave a message to its client, or the client published it again.
-    MessagePublished {
-        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
-        message: u64,
-        /// The message's number at its producer, from 0.
-        sequence: u64,
-        /// The exchange's name; empty for the default exchange.
-        exchange: Name,
-        /// The routing key.
-        routing_key: Name,
-        /// The number of earlier attempts. The first is recorded even if the client has no connection yet.
-        attempt: u32,
-        /// The message's content; only in full traces.
-        text: Text,
-    },
-    /// A publisher got the broker's confirm for a message that was not returned.
-    MessageConfirmed {
-        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
-        message: u64,
-    },
-    /// A publisher without confirms wrote a message to its connection, and considers it sent.
-    MessageSentUnconfirmed {
-        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
-        message: u64,
-    },
-    /// An attempt to publish a message ended without a confirm.
-    PublishFailed {
-        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
-        message: u64,
-        /// The reason, which decides whether the message may still arrive.
-        reason: PublishFailure,
-        /// Whether the client will publish the message again.
-        will_retry: bool,
-    },
-    /// A publisher got Connection.Blocked or Connection.Unblocked.
-    PublisherBlocked {
-        /// Whether the broker has stopped reading from the connection.
-        blocked: bool,
-    },
-    /// A client's Basic.Consume succeeded.
-    SubscriptionStarted {
-        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
-        queue: Name,
-        /// The node that the client is connected to.
-        broker: Name,
-    },
-    /// A client's subscription ended. The client can no longer settle its deliveries, unless the reason is `cancelled`.
-    SubscriptionEnded {
-        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
-        queue: Name,
-        /// The reason: `cancelled` (by the broker), `channel-closed`, `connection-lost` or `closed` (by the client).
-        reason: Name,
-    },
-    /// A client received a delivery. Its service processes the message later.
-    MessageReceived {
-        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
-        queue: Name,
-        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
-        message: u64,
-        /// The delivery's tag on its channel.
-        delivery_tag: u64,
-        /// The delivery's `redelivered` flag.
-        redelivered: bool,
-        /// The header `x-delivery-count`; 0 if it is absent.
-        delivery_count: u32,
-        /// The number of times that the message was dead-lettered, by the header `x-death`.
-        deaths: u32,
-    },
-    /// A service finished working on a delivery.
-    MessageProcessed {
-        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
-        queue: Name,
-        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
-        message: u64,
-        /// The delivery's tag on its channel.
-        delivery_tag: u64,
-        /// False if the service failed on the message.
-        succeeded: bool,
-    },
-    /// A client sent an ack, nack or reject. The broker does not respond, and may never get it.
-    MessageSettled {
-        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
-        queue: Name,
-        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
-        message: u64,
-        /// The delivery's tag on its channel.
-        delivery_tag: u64,
-        /// The client's decision.
-        outcome: Settlement,
-    },
-    /// The final read found a message in a queue.
-    MessageDrained {
-        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
-        queue: Name,
-        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
-        message: u64,
-    },
-    /// The final read of a queue ended.
-    QueueDrained {
-        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
-        queue: Name,
-        /// Whether the read reached the end of the queue.
-        outcome: DrainOutcome,
-    },
-
-    // ---- queues: brokers
+    // ---- queues, exchanges and bindings
     /// A broker closed a channel or a connection with an error. The broker and a built-in client both record it.
     AmqpException {
         /// The node at the other end of the connection.
@@ -1449,6 +1949,86 @@ pub enum EventKind {
         /// Whether the message came from another queue.
         is_dead_letter: bool,
     },
+    /// A policy of RabbitMQ changes an effective argument of a queue. For a new queue, the difference is that from the
+    /// definitions with which the broker has started.
+    QueueArgumentChanged {
+        /// The queue.
+        queue: Name,
+        /// The argument, such as `x-max-length`.
+        argument: Name,
+        /// Whether the queue has the argument from here on.
+        is_set: bool,
+        /// The new value: a number, a text, or an exchange's name as in other events.
+        value: Name,
+        /// The index of the change in the metadata log.
+        index: u64,
+    },
+    /// A client of RabbitMQ's management API adds or removes messages.
+    ManagementRequested {
+        /// The client.
+        peer: Name,
+        /// `publish`; `get` or `reject` for a message that is fetched and not requeued; `purge` or `delete`, which
+        /// precede their effect; or `end`, after which that purge or deletion has no further effect.
+        operation: Name,
+        /// The queue; the exchange for `publish`.
+        queue: Name,
+        /// The message's id for `publish`, `get` and `reject`, and otherwise 0.
+        message: u64,
+    },
+    /// A broker ended an AMQP 1.0 link, session or connection with an error.
+    AmqpError {
+        /// The node at the other end of the connection.
+        peer: Name,
+        /// The error condition, such as `amqp:not-found`.
+        condition: Name,
+        /// False if only a link or a session is ended.
+        closes_connection: bool,
+        /// The error's description.
+        text: Box<str>,
+    },
+    /// A shared store changed its files at a broker's request.
+    StoreWritten {
+        /// The broker.
+        writer: Name,
+        /// The number of bytes written; 0 for a deletion or truncation.
+        bytes: u64,
+    },
+    /// A queue without Raft has become responsible for an enqueued message: it has confirmed it, or no confirm is due.
+    MessageAccepted {
+        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
+        queue: Name,
+        /// The id of this copy of the message, as in its `MessageEnqueued`.
+        entry: u64,
+        /// Whether the message is persistent and the queue durable.
+        is_persistent: bool,
+        /// False if the queue does not wait for its disk, because the publisher uses no confirms.
+        is_confirmed: bool,
+    },
+    /// A shared store flushed (fsynced) a write. Recorded only for the oracle `preconditions`.
+    StoreFlushed {
+        /// The broker that sent the write.
+        writer: Name,
+    },
+    /// A broker or client recognised a message as a duplicate, and did not pass it on.
+    DuplicateSuppressed {
+        /// The queue, or the topic to which the message was sent.
+        queue: Name,
+        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
+        message: u64,
+        /// The check that found it: `producer-audit`, `store` or `consumer-audit`.
+        by: Name,
+    },
+    /// A limit or a timeout of a queue broker took effect.
+    LimitReached {
+        /// The name of the setting, queue argument or message property, such as `consumer_timeout`.
+        setting: Name,
+        /// The client, queue or broker concerned.
+        subject: Name,
+        /// The effect, with the limit's value.
+        text: Box<str>,
+    },
+
+    // ---- the Raft groups of a queue broker
     /// A member of a quorum queue or of RabbitMQ's metadata store changed its Raft role or term.
     RaftRoleChanged {
         /// The queue's name, or `khepri` for the metadata store.
@@ -1477,519 +2057,6 @@ pub enum EventKind {
         /// A hash of the entry's command.
         hash: u64,
     },
-    /// A broker's failure detector changed its view of another broker.
-    PeerStatusChanged {
-        /// The other broker.
-        peer: Name,
-        /// The failure detector.
-        detector: Detector,
-        /// Whether the peer now counts as running.
-        reachable: bool,
-    },
-    /// A broker raised or cleared a resource alarm, which blocks publishers on all brokers.
-    AlarmChanged {
-        /// The resource: `memory` or `disk`.
-        resource: Name,
-        /// Whether the alarm is in effect.
-        active: bool,
-    },
-    /// A broker with `pause_minority` stopped serving because it is in a minority, or resumed.
-    MinorityPauseChanged {
-        /// Whether the broker has stopped serving.
-        paused: bool,
-    },
-    /// A broker ended an AMQP 1.0 link, session or connection with an error.
-    AmqpError {
-        /// The node at the other end of the connection.
-        peer: Name,
-        /// The error condition, such as `amqp:not-found`.
-        condition: Name,
-        /// False if only a link or a session is ended.
-        closes_connection: bool,
-        /// The error's description.
-        text: Box<str>,
-    },
-    /// A shared store gave its lock to a broker, or took it back.
-    StoreLockChanged {
-        /// The broker.
-        holder: Name,
-        /// Whether the broker now holds the lock.
-        held: bool,
-        /// The reason: `acquired`, `reclaimed`, `released` or `lease-expired`.
-        reason: Name,
-    },
-    /// A shared store changed its files at a broker's request.
-    StoreWritten {
-        /// The broker.
-        writer: Name,
-        /// The number of bytes written; 0 for a deletion or truncation.
-        bytes: u64,
-    },
-    /// A broker with a shared store began or ceased to act as the primary.
-    PrimaryChanged {
-        /// False if the broker is a standby again.
-        is_primary: bool,
-    },
-    /// A broker or client recognised a message as a duplicate, and did not pass it on.
-    DuplicateSuppressed {
-        /// The queue, or the topic to which the message was sent.
-        queue: Name,
-        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
-        message: u64,
-        /// The check that found it: `producer-audit`, `store` or `consumer-audit`.
-        by: Name,
-    },
-
-    // ---- programs
-    /// A program wrote a line of output.
-    ProgramPrinted {
-        /// Whether the line went to standard error and not to standard output.
-        is_stderr: bool,
-        /// The line, without its line break.
-        line: Box<str>,
-    },
-    /// A program ended by itself or after SIGTERM. The node's `NodeStopped` follows.
-    ProgramExited {
-        /// The way in which it ended, such as `exit status 1` or `signal 6`.
-        status: Name,
-        /// Whether the program had got SIGTERM.
-        was_requested: bool,
-    },
-    /// A program used something that the simulation does not provide, and continues.
-    ProgramWarned {
-        /// The kind of problem, such as `address-refused` or `unknown-call`.
-        problem: Name,
-        /// The address, system call or file.
-        subject: Name,
-    },
-    /// A program cannot be run or judged, which decides the run's verdict.
-    ProgramFailed {
-        /// The kind of problem, such as `not-found`, `spins` or `crash-loop`.
-        problem: Name,
-        /// The problem and its remedy, as text.
-        message: Box<str>,
-    },
-    /// A stub received an HTTP request.
-    HttpRequested {
-        /// The node that sent the request.
-        client: Name,
-        /// The request's method.
-        method: Name,
-        /// The request's path and query.
-        path: Box<str>,
-        /// The status code of the response.
-        status: u16,
-    },
-
-    // ---- consumer groups (KIP-848) and share groups (KIP-932)
-    /// A coordinator created, loaded or converted a group. A group without this event is classic.
-    GroupTypeChanged {
-        /// The group's id.
-        group: Name,
-        /// The group's protocol.
-        group_type: GroupType,
-    },
-    /// A coordinator computed a new target assignment for a member of a consumer group (KIP-848) or a share group.
-    TargetAssigned {
-        /// The group's id.
-        group: Name,
-        /// The member id.
-        member: Name,
-        /// The epoch of the target assignment.
-        epoch: i32,
-        /// The member's whole target.
-        partitions: Box<[Partition]>,
-    },
-    /// A coordinator stored a new epoch or assignment of a member of a consumer group (KIP-848) or a share group.
-    MemberReconciled {
-        /// The group's id.
-        group: Name,
-        /// The member id.
-        member: Name,
-        /// The member epoch; -2 for a static member that has left.
-        epoch: i32,
-        /// The partitions that the member may use.
-        assigned: Box<[Partition]>,
-        /// The partitions that the member must give up, and that no other member can get yet.
-        revoking: Box<[Partition]>,
-    },
-    /// A partition's leader read a share group's state from the share coordinator. Earlier acquisitions are void.
-    SharePartitionLoaded {
-        /// The group's id.
-        group: Name,
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The first offset that is not finished.
-        start_offset: i64,
-        /// The partition's leader epoch.
-        leader_epoch: i32,
-    },
-    /// A partition's leader locked a range of records for a member of a share group. The range may contain offsets without a record.
-    ShareRecordsAcquired {
-        /// The group's id.
-        group: Name,
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The first offset.
-        first: i64,
-        /// The last offset.
-        last: i64,
-        /// The member id.
-        member: Name,
-        /// The node that the member runs on.
-        client: Name,
-        /// The number of this delivery, from 1.
-        delivery_count: u16,
-    },
-    /// A partition's leader ended the acquisition of a range of records, or passed over them. Recorded once the share coordinator has stored it.
-    ShareRecordsSettled {
-        /// The group's id.
-        group: Name,
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The first offset.
-        first: i64,
-        /// The last offset.
-        last: i64,
-        /// The member that held the records, or empty.
-        member: Name,
-        /// The reason.
-        outcome: ShareOutcome,
-        /// Whether the records are never delivered again. A release or an expiry finishes them at the delivery limit.
-        is_finished: bool,
-    },
-    /// A partition's leader restarted the locks of a range of records (KIP-1222).
-    ShareLocksRenewed {
-        /// The group's id.
-        group: Name,
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The first offset.
-        first: i64,
-        /// The last offset.
-        last: i64,
-        /// The member id.
-        member: Name,
-    },
-    /// A share coordinator stored the state of a group's partition in `__share_group_state`.
-    ShareStateStored {
-        /// The group's id.
-        group: Name,
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The first offset that is not finished; -1 until a leader has chosen it.
-        start_offset: i64,
-        /// The epoch of the state, which a reset of the offsets raises.
-        state_epoch: i32,
-    },
-    /// A share consumer's poll returned a record.
-    ShareRecordReceived {
-        /// The group's id.
-        group: Name,
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The record's offset.
-        offset: i64,
-        /// The record's number at its producer, as in its `RecordSent`.
-        sequence: u64,
-        /// The node that produced the record.
-        producer: Name,
-        /// The number of this delivery, from 1.
-        delivery_count: u16,
-    },
-    /// A service finished working on a record of a share group.
-    ShareRecordProcessed {
-        /// The group's id.
-        group: Name,
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The record's offset.
-        offset: i64,
-        /// The record's number at its producer, as in its `RecordSent`.
-        sequence: u64,
-        /// The node that produced the record.
-        producer: Name,
-        /// False if the service failed on the record.
-        succeeded: bool,
-    },
-    /// A share consumer got the result of its acknowledgement of a range of records.
-    ShareAcknowledged {
-        /// The group's id.
-        group: Name,
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The first offset.
-        first: i64,
-        /// The last offset.
-        last: i64,
-        /// The consumer's decision.
-        outcome: ShareOutcome,
-        /// Kafka's name of the error; empty if the acknowledgement succeeded.
-        error: Name,
-    },
-
-    // ---- records that a service cannot process
-    /// A Kafka consumer failed on a record.
-    ProcessingFailed {
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The record's offset.
-        offset: i64,
-        /// The record's number at its producer, as in its `RecordSent`.
-        sequence: u64,
-        /// The node that produced the record.
-        producer: Name,
-        /// The number of this attempt by this process, from 1.
-        attempt: u32,
-    },
-    /// A Kafka consumer gave up on a record, and goes on with the next.
-    RecordAbandoned {
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The record's offset.
-        offset: i64,
-        /// The record's number at its producer, as in its `RecordSent`.
-        sequence: u64,
-        /// The node that produced the record.
-        producer: Name,
-        /// The consumer's action.
-        action: Abandonment,
-        /// The topic that has acknowledged a copy of the record; empty if it was skipped.
-        to: Name,
-    },
-    /// A consumer of a queue gave up on a message, and acknowledges it.
-    MessageAbandoned {
-        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
-        queue: Name,
-        /// The message's id: `message_id` of its `message-id` property, or of its body if it has none.
-        message: u64,
-        /// The consumer's action.
-        action: Abandonment,
-        /// The queue that has confirmed a copy of the message; empty if it was skipped.
-        to: Name,
-    },
-
-    // ---- steps of Kafka's protocols that oracles check and stories omit
-    /// A voter of KRaft's metadata quorum read its log and its election state at startup.
-    VoterLoaded {
-        /// The voter's node id.
-        id: i32,
-        /// The number of voters in the quorum.
-        voters: u32,
-        /// The epoch in which the voter starts.
-        epoch: i32,
-        /// The epoch of the log's last record.
-        last_epoch: i32,
-        /// The log end offset.
-        log_end: i64,
-        /// The end offset (exclusive) of the latest snapshot, or 0.
-        snapshot_end: i64,
-        /// The voter's `controller.quorum.fetch.timeout.ms`.
-        fetch_timeout_ms: u32,
-    },
-    /// A voter of KRaft's metadata quorum responded to a candidate with its vote. Pre-votes are not recorded.
-    VoteGranted {
-        /// The candidate's node id.
-        candidate: i32,
-        /// The epoch of the election.
-        epoch: i32,
-    },
-    /// A voter flushed (fsynced) its replica of KRaft's metadata log.
-    MetadataFlushed {
-        /// The offset below which all records are durable.
-        to: i64,
-    },
-    /// A replica of KRaft's metadata log encoded the metadata that it has applied as a snapshot (KIP-630).
-    MetadataSnapshotTaken {
-        /// The snapshot's end offset (exclusive).
-        to: i64,
-        /// The epoch in the snapshot's id.
-        epoch: i32,
-        /// A hash of the metadata that the replica has applied.
-        applied: u64,
-        /// A hash of the metadata that results from decoding the snapshot; 0 if that fails.
-        decoded: u64,
-    },
-    /// The KRaft controller committed a broker's registration.
-    RegistrationStored {
-        /// The id of the broker.
-        broker: i32,
-        /// The broker epoch of the registration.
-        broker_epoch: i64,
-        /// The partitions that have the broker among their eligible leader replicas afterwards.
-        eligible_for: Box<[Partition]>,
-    },
-    /// The KRaft controller began a broker's controlled shutdown. The broker may no longer be elected or join an ISR.
-    ControlledShutdownBegan {
-        /// The id of the broker.
-        broker: i32,
-        /// The broker epoch of its registration.
-        broker_epoch: i64,
-    },
-    /// The `LeadershipDecided` that follows has eligible leader replicas or a last known leader (KIP-966).
-    EligibleReplicasStored {
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The broker ids of the eligible leader replicas (ELR).
-        eligible: BrokerList,
-        /// The last leader's broker id, if the ISR is empty.
-        last_known: BrokerList,
-    },
-    /// The marker of the preceding `TransactionMarked` has this coordinator epoch.
-    MarkerEpochStored {
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The marker's offset.
-        offset: i64,
-        /// The marker's producer id.
-        producer_id: i64,
-        /// The epoch of the transaction coordinator that sent the marker.
-        coordinator_epoch: i32,
-    },
-    /// A group coordinator replicated the offsets of a TxnOffsetCommit. They take effect when the transaction commits.
-    OffsetsStaged {
-        /// The consumer group's id.
-        group: Name,
-        /// The id of the transaction's producer.
-        producer_id: i64,
-        /// The offset of the first commit record in its partition of `__consumer_offsets`.
-        at: i64,
-        /// The consumed partitions.
-        partitions: Box<[Partition]>,
-    },
-    /// The preceding `OffsetServed` responds to a request for stable offsets (KIP-447).
-    StableOffsetServed {
-        /// The consumer group's id.
-        group: Name,
-        /// The consumed partition.
-        partition: Partition,
-    },
-    /// A KRaft broker creates a replica of the topic with this id. Its metadata may be older than the topic's deletion.
-    TopicIdApplied {
-        /// The topic's name.
-        topic: Name,
-        /// The lower half of the topic's id (KIP-516).
-        topic_id: u64,
-    },
-    /// The deletion of the topic with this id is committed in KRaft. A trace may report it more than once.
-    TopicIdDeleted {
-        /// The topic's name.
-        topic: Name,
-        /// The lower half of the topic's id (KIP-516).
-        topic_id: u64,
-    },
-    /// A leader learns from the coordinator that a partition is in the producer's transaction (KIP-890).
-    TransactionVerified {
-        /// The partition that the producer writes to.
-        partition: Partition,
-        /// The id of the transaction's producer.
-        producer_id: i64,
-    },
-    /// A replica deleted segments because of a retention limit. Follows its `LogStartMoved`.
-    RetentionApplied {
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The first offset that the limit keeps.
-        to: i64,
-        /// The topic's setting: `retention.ms` or `retention.bytes`.
-        setting: Name,
-        /// The setting's value at this broker.
-        limit: i64,
-        /// The topic's `message.timestamp.type`.
-        timestamp_type: Name,
-    },
-    /// A node closes a client's connection instead of responding. The protocol does not tell the client why.
-    ClientDropped {
-        /// The client.
-        peer: Name,
-        /// The reason, such as an unsupported version of a request.
-        reason: Box<str>,
-    },
-    /// A limit or a timeout of a queue broker took effect.
-    LimitReached {
-        /// The name of the setting, queue argument or message property, such as `consumer_timeout`.
-        setting: Name,
-        /// The client, queue or broker concerned.
-        subject: Name,
-        /// The effect, with the limit's value.
-        text: Box<str>,
-    },
-
-    // ---- servers and callers
-    /// A program began to accept connections.
-    ProgramListening {
-        /// The TCP port.
-        port: u16,
-    },
-    /// A server has started or recovered, and responds to requests.
-    ServerReady,
-    /// A query of the final read succeeded. Its rows follow as facts.
-    QueryRan {
-        /// The query's name in the scenario.
-        query: Name,
-        /// The number of rows.
-        rows: u64,
-    },
-    /// A caller began an attempt of an HTTP request.
-    CallSent {
-        /// The request's number at its caller, from 0.
-        call: u64,
-        /// The attempt's number, from 1.
-        attempt: u32,
-        /// The request's method.
-        method: Name,
-        /// The request's URL.
-        url: Box<str>,
-    },
-    /// An attempt of a caller ended.
-    CallEnded {
-        /// The request's number at its caller, from 0.
-        call: u64,
-        /// The status code of the response, or 0 without one.
-        status: u16,
-        /// The reason why there is no response, such as `timed out`; empty if there is one.
-        error: Name,
-    },
-    /// A fact may or may not hold, since its request was sent and got no response or a server's error.
-    MayHaveDone {
-        /// The action, as in `Did`.
-        what: Name,
-        /// The object of the action, as in `Did`.
-        id: Box<str>,
-    },
-    /// A program reached the step for which a fault waits. The fault's `FaultBegan` follows.
-    StepReached {
-        /// The step's name, such as `COMMIT to db`.
-        step: Name,
-        /// Whether the step has yet to take effect.
-        is_before: bool,
-    },
-    /// The steps of the first message that violates a flow, in a run with programs. The cause is the `Violation`.
-    JourneyTraced {
-        /// The rows of that message and of one that succeeded, and the mistake that they prove.
-        journey: Box<Journey>,
-    },
-    /// A node of the cluster started a process of the original broker.
-    ReleaseStarted {
-        /// The product and its version, such as `Kafka 4.3.2`.
-        release: Name,
-    },
-
-    // ---- steps that nodes record only for the oracle `preconditions`
-    /// A member of the ensemble flushed (fsynced) its transaction log. Recorded only for the oracle `preconditions`.
-    ZabFlushed {
-        /// The last durable transaction.
-        zxid: u64,
-        /// The number of members in the ensemble.
-        members: u32,
-    },
-    /// A replica takes a role with this producer state. Recorded only for the oracle `preconditions`.
-    ProducersListed {
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// Each producer's id, its epoch, and the offset of its last record in that epoch or -1.
-        producers: Box<[(i64, i16, i64)]>,
-    },
     /// A Raft member's log is durable up to an entry. Recorded only for the oracle `preconditions`.
     RaftFlushed {
         /// The queue's name, or `khepri` for the metadata store.
@@ -2011,90 +2078,6 @@ pub enum EventKind {
         index: u64,
         /// A hash of the state, encoded as a snapshot.
         hash: u64,
-    },
-    /// A shared store flushed (fsynced) a write. Recorded only for the oracle `preconditions`.
-    StoreFlushed {
-        /// The broker that sent the write.
-        writer: Name,
-    },
-
-    // ---- any broker
-    /// A broker refuses a login, or a request for a feature that Odradek does not serve.
-    RequestRefused {
-        /// The client.
-        peer: Name,
-        /// The name of the feature or the user, and the remedy. Never contains a password.
-        reason: Box<str>,
-    },
-    /// A client of RabbitMQ's management API adds or removes messages.
-    ManagementRequested {
-        /// The client.
-        peer: Name,
-        /// `publish`; `get` or `reject` for a message that is fetched and not requeued; `purge` or `delete`, which
-        /// precede their effect; or `end`, after which that purge or deletion has no further effect.
-        operation: Name,
-        /// The queue; the exchange for `publish`.
-        queue: Name,
-        /// The message's id for `publish`, `get` and `reject`, and otherwise 0.
-        message: u64,
-    },
-    /// A policy of RabbitMQ changes an effective argument of a queue. For a new queue, the difference is that from the
-    /// definitions with which the broker has started.
-    QueueArgumentChanged {
-        /// The queue.
-        queue: Name,
-        /// The argument, such as `x-max-length`.
-        argument: Name,
-        /// Whether the queue has the argument from here on.
-        is_set: bool,
-        /// The new value: a number, a text, or an exchange's name as in other events.
-        value: Name,
-        /// The index of the change in the metadata log.
-        index: u64,
-    },
-    /// The age of a producer's batch that a leader has appended, by which the producer expires. Emitted only if
-    /// `producer.id.expiration.ms` is below its default, or the age is half of it.
-    BatchTimestamped {
-        /// The partition, written `topic/index`.
-        partition: Partition,
-        /// The offset of the batch's first record.
-        base_offset: i64,
-        /// The batch's leader epoch.
-        leader_epoch: i32,
-        /// The leader's time minus the batch's largest timestamp, in milliseconds.
-        age_ms: i64,
-    },
-
-    // ---- machines
-    /// The use of a machine's network card or disk has changed. Measured once a second, and only if the scenario limits the resource.
-    ResourceUsed {
-        /// The resource, its use and its capacity in bytes, and its largest user.
-        usage: Usage,
-    },
-    /// A store has broken a rule that keeps its data safe. Recorded only for the oracle `preconditions`.
-    StorageRuleBroken {
-        /// `not-durable` if the store relies on a file that a power loss could take, or `wrong-index` if an index contradicts its log.
-        rule: Name,
-        /// The file, and the action or the contradiction.
-        text: Box<str>,
-    },
-    /// A member of the ensemble has read its transaction log at a start. Recorded only for the oracle `preconditions`.
-    ZabRecovered {
-        /// The last transaction in the log or the snapshot.
-        zxid: u64,
-    },
-
-    // ---- steps that nodes record only on real sockets
-    /// A queue without Raft has become responsible for an enqueued message: it has confirmed it, or no confirm is due.
-    MessageAccepted {
-        /// The queue's name; outside the default virtual host, `VHOST/NAME`.
-        queue: Name,
-        /// The id of this copy of the message, as in its `MessageEnqueued`.
-        entry: u64,
-        /// Whether the message is persistent and the queue durable.
-        is_persistent: bool,
-        /// False if the queue does not wait for its disk, because the publisher uses no confirms.
-        is_confirmed: bool,
     },
 }
 

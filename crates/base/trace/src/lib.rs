@@ -19,6 +19,8 @@ mod queue;
 mod range;
 mod recorder;
 mod resource;
+mod stored;
+mod subject;
 
 pub use classify::{Impact, Severity, Subsystem};
 pub use compression::{decompress, is_compressed};
@@ -39,3 +41,4 @@ pub use queue::{DeadLetter, Detector, DrainOutcome, PublishFailure, QueueType, R
 pub use range::{EventRange, EventRanges};
 pub use recorder::{Mode, Recorder};
 pub use resource::{Resource, Usage};
+pub use subject::Subject;

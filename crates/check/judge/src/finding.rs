@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
 use serde::Serialize;
-use trace::{Event, EventId, EventKind, Name, Partition};
+use trace::{Event, EventId, EventKind, Name, Partition, Subject};
 
 use crate::Context;
 
@@ -25,7 +25,7 @@ pub struct Finding {
     /// Other events that prove the violation, oldest first.
     pub evidence: Vec<EventId>,
     /// The partition, queue or flow in which the violation occurred.
-    pub subject: FindingSubject,
+    pub subject: Subject,
     /// The client, group, broker or retry topic that is involved, if the oracle names one. `verdict.json` calls it `subject`.
     pub participant: Option<Name>,
 }
@@ -40,40 +40,8 @@ impl Finding {
             event,
             at,
             evidence: Vec::new(),
-            subject: FindingSubject::Run,
+            subject: Subject::Run,
             participant: None,
-        }
-    }
-}
-
-/// The part of a run in which a violation occurred.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum FindingSubject {
-    /// No single partition, queue or flow.
-    Run,
-    /// A partition of a topic.
-    Partition(Partition),
-    /// A queue, or the exchange of a message that reached none.
-    Queue(Name),
-    /// The flow with this [`plan::Flow::name`].
-    Flow(String),
-}
-
-impl FindingSubject {
-    /// The partition, if the subject is one.
-    pub fn partition(&self) -> Option<Partition> {
-        match self {
-            FindingSubject::Partition(partition) => Some(*partition),
-            _ => None,
-        }
-    }
-
-    /// The topic of a partition, or the queue.
-    pub fn topic_or_queue(&self) -> Option<Name> {
-        match self {
-            FindingSubject::Partition(partition) => Some(partition.topic),
-            FindingSubject::Queue(queue) => Some(*queue),
-            FindingSubject::Run | FindingSubject::Flow(_) => None,
         }
     }
 }
@@ -370,9 +338,9 @@ impl Findings<'_> {
             return;
         }
         let subject = match (draft.partition, draft.queue) {
-            (Some(partition), _) => FindingSubject::Partition(partition),
-            (None, Some(queue)) => FindingSubject::Queue(queue),
-            (None, None) => FindingSubject::Run,
+            (Some(partition), _) => Subject::Partition(partition),
+            (None, Some(queue)) => Subject::Queue(queue),
+            (None, None) => Subject::Run,
         };
         let ViolationDraft { summary, event, at, evidence, participant, .. } = draft;
         self.out.push(Finding { oracle: slug, signature, summary, event, at, evidence, subject, participant });

@@ -23,8 +23,8 @@ pub use context::{Bounds, ClientKind, ClientSpec, Commits, Context, TopicSpec, p
 pub use fate::{Fate, FateCause, FateRow};
 pub use fault_period::FaultPeriod;
 pub use finding::{
-    EndOfRun, Finding, FindingSubject, Findings, FreshRead, KnownCause, KnownCauses, LivenessExemption, OracleReport,
-    OracleStats, ScannedBatch, ScannedReplica, ViolationDraft,
+    EndOfRun, Finding, Findings, FreshRead, KnownCause, KnownCauses, LivenessExemption, OracleReport, OracleStats,
+    ScannedBatch, ScannedReplica, ViolationDraft,
 };
 pub use health::{ActiveFault, FaultEffect, Health, LinkStatus, NodeStatus};
 pub use kafka::{AbortReason, GroupRow, RecoverySpec, ShareGroupSpec, Tombstones};

@@ -7,7 +7,7 @@
 
 use plan::FaultType;
 use sorted::Set;
-use trace::{Event, EventKind, FaultTarget, Name};
+use trace::{Event, EventKind, Name};
 
 use crate::{Findings, ViolationDraft};
 
@@ -24,7 +24,7 @@ impl StorageRules {
             EventKind::FaultBegan { kind, target, .. }
                 if FaultType::parse(kind.as_str()) == Some(FaultType::BitRot) =>
             {
-                self.corrupted.extend(FaultTarget::parse(*kind, *target).nodes());
+                self.corrupted.extend(target.nodes());
             }
             EventKind::StorageRuleBroken { rule, .. }
                 if rule.as_str() == "wrong-index" && self.corrupted.contains(&event.node) => {}

@@ -73,6 +73,9 @@ pub struct FateRecord {
     pub fates: BTreeMap<judge::Fate, u64>,
     /// The causes of the fates, one line each.
     pub causes: Vec<String>,
+    /// Why records were lost or dropped, without their number. The first reason if there are several.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub loss_reason: Option<String>,
 }
 
 /// The errors of writes to one topic.

@@ -21,7 +21,11 @@ pub fn events() -> Vec<Event> {
         cause: EventId(cause),
         kind,
     };
-    let cut = EventKind::FaultBegan { fault: name("cut"), kind: name("partition"), target: name("a <-> \"b\", c") };
+    let cut = EventKind::FaultBegan {
+        fault: name("cut"),
+        kind: name("partition"),
+        target: trace::FaultTarget::parse(name("partition"), name("a <-> \"b\", c")),
+    };
     vec![
         event(1, 0, "broker-2", 0, EventKind::NodeStarted { incarnation: 0 }),
         event(2, 1, "shop-0", 0, EventKind::FrameSent(frame("broker-2"))),

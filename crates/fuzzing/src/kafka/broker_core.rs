@@ -125,7 +125,9 @@ async fn serve(world: World, inputs: Receiver<Vec<u8>>, finished: Sender<()>) {
 async fn prepare(world: &World) -> Host {
     let members = BTreeMap::from([(1, Name::new("zk-1"))]);
     world.add_node("zk-1", move |host| Box::pin(zookeeper::run_member(host, MemberConfig::new(1, members.clone()))));
-    world.add_node(BROKER, move |host| Box::pin(broker::run_broker(host, config())));
+    world.add_node(BROKER, move |host| {
+        broker::run_broker(host, config(), broker::Users::default(), Box::pin(std::future::pending()))
+    });
     let slot: Rc<RefCell<Option<Host>>> = Rc::default();
     let found = slot.clone();
     world.add_node("client", move |host| {

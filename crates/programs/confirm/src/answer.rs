@@ -4,7 +4,7 @@ use outcome::Verdict;
 use plan::{Fault, FaultKind, Keep, Plan};
 use sim::Outcome;
 use sorted::Set;
-use trace::{Event, EventKind, Name};
+use trace::{Event, EventKind, FaultTarget, Name};
 
 use crate::brokers::{is_checked, system_of};
 use crate::compare::{compare, violation_name};
@@ -81,7 +81,7 @@ impl Comparison {
 
 /// The effect of a fault that was applied.
 struct FaultEffect {
-    target: Name,
+    target: FaultTarget,
     /// How many processes the fault restarted.
     restarts: usize,
 }
@@ -130,7 +130,7 @@ fn unequal_effect(
 fn unequal_random_choice(plan: &Plan, fault: &Fault, ours: &FaultEffect, theirs: &FaultEffect) -> Option<String> {
     let product = plan.system().title();
     // Controllers and ZooKeeper servers are interchangeable, but brokers lead different partitions or queues.
-    if ours.target != theirs.target && ours.target.as_str().contains("broker-") {
+    if ours.target != theirs.target && ours.target.nodes().any(|node| trace::broker_id(node).is_some()) {
         return Some(format!("it hit {} in the simulation and {} on real {product}", ours.target, theirs.target));
     }
     matches!(fault.kind, FaultKind::PowerLoss { keep: Keep::Random, .. }).then(|| {
@@ -280,7 +280,7 @@ mod tests {
                 theirs.record.records.lost = lost;
                 for event in &mut theirs.events {
                     if let EventKind::FaultBegan { target, .. } = &mut event.kind {
-                        *target = Name::new("broker-3");
+                        *target = FaultTarget::node(Name::new("broker-3"));
                     }
                 }
             })

@@ -179,8 +179,8 @@ impl FailureGroup {
             explanation: line.explanation.clone(),
             conclusion: record.conclusion(),
             output: line.programs.as_ref().map(|programs| programs.last_lines.clone()).unwrap_or_default(),
-            again: record.again.strip_prefix("odradek ").unwrap_or(&record.again).to_owned(),
-            save: save_arguments(record),
+            again: format!("run {}", line.run_arguments()),
+            save: save_arguments(line),
         };
         FailureGroup { signature, key: line.key, wall: Duration::ZERO }
     }
@@ -263,10 +263,13 @@ fn duration(seconds: f64) -> Duration {
 
 /// Returns the arguments that shrink and save the failure of a sweep's run. They name the scenario and not the run
 /// directory, so they work in every checkout. `None` if there is no violation to shrink, or no file to read again.
-fn save_arguments(record: &RunRecord) -> Option<String> {
-    let arguments = record.again.strip_prefix("odradek run ").filter(|it| !it.starts_with("- "))?;
+fn save_arguments(line: &Line) -> Option<String> {
+    if line.run_command().scenario == "-" {
+        return None;
+    }
+    let record = &line.record;
     let can_shrink = record.violations.iter().any(|it| !it.expected) && !runner::programs::fails_at_start(record);
-    can_shrink.then(|| format!("shrink {arguments} --save"))
+    can_shrink.then(|| format!("shrink {} --save", line.run_arguments()))
 }
 
 #[cfg(test)]
@@ -297,6 +300,7 @@ pub(crate) mod tests {
             commit: "abc".into(),
             executable: String::new(),
             file: "s.toml".into(),
+            command: None,
             sometimes: vec!["leader-changed".into(), "isr-shrunk".into()],
             total: 3,
             extent: results::sweep::Extent::default(),

@@ -84,7 +84,7 @@ pub fn run_items(
 
 fn item<'a>(items: &Items<'a>, candidate: &Candidate) -> Item<'a> {
     let mut item = items.item(candidate.scenario, candidate.lineage.seed);
-    item.again += &continue_option(&candidate.lineage.steps);
+    item.arguments += &continue_option(&candidate.lineage.steps);
     Item { seed: candidate.seed, continuations: candidate.lineage.steps.clone(), ..item }
 }
 

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::path::Path;
 
 use results::Key;
-use results::sweep::{Extent, Line, Position};
+use results::sweep::{Extent, Line, Position, RunCommand};
 use runner::directory;
 use runner::error::CliError;
 use runner::resume::{key_of_plan, key_of_scenario};
@@ -21,11 +21,18 @@ pub struct Item<'a> {
     /// The changes that a guided sweep made to the plan.
     pub continuations: Vec<Continuation>,
     pub position: Position,
-    /// The command that repeats the run.
-    pub again: String,
+    /// The arguments that all seeds of the scenario share.
+    pub command: RunCommand,
+    /// The arguments of `odradek run` that repeat the run.
+    pub arguments: String,
 }
 
 impl Item<'_> {
+    /// The command that repeats the run.
+    pub fn again(&self) -> String {
+        format!("odradek run {}", self.arguments)
+    }
+
     /// Returns the key under which the run's result is stored.
     pub fn key(&self) -> Result<Key, CliError> {
         Ok(key_of_plan(self.scenario.resolve(self.seed, None)?, self.scenario.variant()))
@@ -40,8 +47,8 @@ pub struct Items<'a> {
     pub seeds: Range<u64>,
     /// I and N of `--shard I/N`.
     pub shard: (u64, u64),
-    /// Returns the command that runs a file's variant with a seed.
-    pub again: &'a (dyn Fn(&Path, Option<&str>, u64) -> String + Sync),
+    /// Returns the command that runs a file's variant.
+    pub command: &'a (dyn Fn(&Path, Option<&str>) -> RunCommand + Sync),
 }
 
 impl<'a> Items<'a> {
@@ -77,8 +84,9 @@ impl<'a> Items<'a> {
     pub fn item(&self, index: usize, seed: u64) -> Item<'a> {
         let (file, scenario) = &self.scenarios[index];
         let position = Position { shard: self.shard, scenario: index };
-        let again = (self.again)(file, scenario.variant(), seed);
-        Item { file, scenario, seed, continuations: Vec::new(), position, again }
+        let command = (self.command)(file, scenario.variant());
+        let arguments = command.arguments(seed);
+        Item { file, scenario, seed, continuations: Vec::new(), position, command, arguments }
     }
 
     /// Returns the run of this shard whose result a stored line is. The time does not depend on the number of seeds.
@@ -147,8 +155,9 @@ mod tests {
             Scenario::parse(name, &text, &Default::default()).unwrap_or_else(|error| panic!("{error}"))
         };
         let scenarios = [(Path::new("a.toml"), scenario("a")), (Path::new("b.toml"), scenario("b"))];
-        let again = |file: &Path, _: Option<&str>, seed| format!("odradek run {} --seed {seed}", file.display());
-        let items = |shard| Items { scenarios: &scenarios, seeds: 3..7, shard, again: &again };
+        let command =
+            |file: &Path, _: Option<&str>| RunCommand { scenario: file.display().to_string(), options: String::new() };
+        let items = |shard| Items { scenarios: &scenarios, seeds: 3..7, shard, command: &command };
         let named = |shard| items(shard).iter().map(|it| (it.seed, it.file)).collect::<Vec<_>>();
         let all = named((0, 1));
         let [a, b] = ["a.toml", "b.toml"].map(Path::new);
@@ -164,6 +173,6 @@ mod tests {
             "every shard records the whole extent"
         );
         assert_eq!((items((8, 9)).shard_runs(), items((0, 9)).total_runs()), (0, 8), "a shard may be empty");
-        assert_eq!(items((0, 1)).get(1).unwrap().again, "odradek run b.toml --seed 3");
+        assert_eq!(items((0, 1)).get(1).unwrap().again(), "odradek run b.toml --seed 3");
     }
 }

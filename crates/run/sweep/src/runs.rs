@@ -105,7 +105,7 @@ impl<'a> SweepRuns<'a> {
         let checkpoints = self.options.checkpoints.filter(|_| shares_warmup(plan, self.options.is_guided));
         let job = Job {
             has_coverage: true,
-            again: item.again.clone(),
+            again: item.again(),
             checkpoints,
             ..Job::of_scenario(item.scenario, plan, *timeout)
         };
@@ -119,7 +119,7 @@ impl<'a> SweepRuns<'a> {
                 fixes::complete(worker, plan, &mut report, None, *timeout);
             }
             if let Some(explanation) = &mut report.explanation {
-                item.again.strip_prefix("odradek ").unwrap_or(&item.again).clone_into(&mut explanation.command);
+                explanation.command = format!("run {}", item.arguments);
             }
             let is_early = number <= MAX_TRACES_PER_SIGNATURE;
             let adds_trace = is_early && report.outcome.record.verdict == Verdict::Fail && !report.fails_at_start();
@@ -139,6 +139,7 @@ impl<'a> SweepRuns<'a> {
             commit: build::commit().into(),
             executable: build::executable_hash().into(),
             file: item.file.display().to_string(),
+            command: Some(item.command.clone()),
             sometimes: plan.expect.sometimes.iter().filter(can_show).cloned().collect(),
             total: self.total,
             extent: Extent::clone(extent),

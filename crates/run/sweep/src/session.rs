@@ -137,8 +137,9 @@ fn resume(
         // The file may also hold results of other sweeps. A seed without a valid plan reports that when its turn comes.
         let Ok(Some(item)) = items.find(&line) else { return };
         if !line.is_withdrawn {
-            let record = outcome::RunRecord { again: item.again, ..line.record.clone() };
-            last_of_scenarios.insert(item.position.scenario, Line { record, ..line.clone() });
+            let record = outcome::RunRecord { again: item.again(), ..line.record.clone() };
+            last_of_scenarios
+                .insert(item.position.scenario, Line { record, command: Some(item.command), ..line.clone() });
         }
         if !invalid_files.is_empty() {
             last_line = Some(line.clone());

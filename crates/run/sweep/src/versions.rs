@@ -3,22 +3,20 @@
 //! In one file, only the latest version counts. Several files have no order, so all their versions count, with a warning.
 
 use results::Key;
-use results::sweep::{Line, Position};
+use results::sweep::{Line, Position, RunCommand};
 use sorted::{Map, Set};
 
 /// The versions of each scenario, by its name and by its command without the seed, which has the file and any `--set`.
 #[derive(Default)]
-pub struct Versions(Map<(String, String), ScenarioVersions>);
+pub struct Versions(Map<(String, RunCommand), ScenarioVersions>);
 
 /// The scenario as in [`results::sweep::Extent::scenarios`], and the hash of the executable.
 type Version = (Key, String);
 
 /// The version of a line, and the name and the command of its scenario. `None` for the line of a build that recorded no position.
-fn version_of(line: &Line) -> Option<(Version, (String, String))> {
+fn version_of(line: &Line) -> Option<(Version, (String, RunCommand))> {
     let key = *line.extent.scenarios.get(line.position?.scenario)?;
-    let again = line.record.again.as_str();
-    let again = line.guided.as_ref().and_then(|it| again.strip_suffix(it.option.as_str())).unwrap_or(again);
-    let command = again.replacen(&format!(" --seed {}", line.record.seed), "", 1);
+    let command = line.run_command().into_owned();
     Some(((key, line.executable.clone()), (line.name(), command)))
 }
 
@@ -28,9 +26,9 @@ type Shard = (u64, u64);
 /// The latest version of each scenario in one file.
 #[derive(Default)]
 pub struct LatestVersions {
-    by_command: Map<(Shard, (String, String)), Version>,
+    by_command: Map<(Shard, (String, RunCommand)), Version>,
     /// The name and the command of each version's scenario.
-    commands: Map<(Shard, Key), (String, String)>,
+    commands: Map<(Shard, Key), (String, RunCommand)>,
 }
 
 impl LatestVersions {

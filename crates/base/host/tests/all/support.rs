@@ -124,6 +124,7 @@ pub fn events(world: &World) -> Vec<Event> {
 /// Records a `FaultBegan` event, whose id identifies a fault.
 pub fn fault(world: &World) -> EventId {
     let (fault, kind, target) = (Name::new("fault"), Name::new("test"), Name::new("test"));
+    let target = trace::FaultTarget::parse(kind, target);
     world.emit(ROOT, EventKind::FaultBegan { fault, kind, target })
 }
 

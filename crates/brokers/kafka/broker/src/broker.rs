@@ -6,7 +6,7 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
-use host::{BoxFuture, Host, LocalBoxFuture};
+use host::{BoxFuture, Host};
 use tokio::sync::mpsc::UnboundedReceiver;
 use trace::EventId;
 use zookeeper::Client;
@@ -29,7 +29,6 @@ use crate::metadata::quorum::metadata_log::MetadataLog;
 use crate::metadata::quorum::registration::run_registration;
 use crate::metadata::quorum::strays::discard_stray_duplicates;
 use crate::metadata::view::MetadataView;
-use crate::metadata::zookeeper::config_watch::ConfigWatch;
 use crate::metadata::zookeeper::controller::run_controller;
 use crate::metadata::zookeeper::directories::run_directory_notifier;
 use crate::metadata::zookeeper::isr::{PendingIsrChanges, run_isr_notifier, run_isr_writer};
@@ -49,49 +48,16 @@ use crate::server::run_server;
 /// The id that every KRaft cluster here is formatted with (`kafka-storage format`).
 pub const CLUSTER_ID: &str = "T2RyYWRlay1pbi1LUmFmdA";
 
-/// Runs a broker for as long as its node lives.
-///
-/// # Panics
-/// If a setting is unknown or invalid. Check the settings first with [`Settings::parse`].
-pub fn run_broker(host: Host, config: BrokerConfig) -> LocalBoxFuture<()> {
-    run_broker_with_users(host, config, Users::default(), Box::pin(pending()))
-}
-
 /// Runs a broker until `stop` yields the event that requests a shutdown. The broker then hands over its leaderships,
-/// flushes its logs, writes the clean shutdown marker and closes its session.
+/// flushes its logs, writes the clean shutdown marker and closes its session. If there are `users`, clients must log in
+/// with SASL as one of them.
 ///
 /// # Panics
 /// If a setting is unknown or invalid. Check the settings first with [`Settings::parse`].
-pub fn run_broker_until<'a>(
-    host: Host,
-    config: BrokerConfig,
-    stop: impl Future<Output = EventId> + 'a,
-) -> BoxFuture<'a, ()> {
-    run_broker_with_users(host, config, Users::default(), Box::pin(stop))
-}
-
-/// Like [`run_broker_until`], for a broker whose clients log in with SASL as one of `users`.
-///
-/// # Panics
-/// If a setting is unknown or invalid. Check the settings first with [`Settings::parse`].
-pub fn run_broker_with_users<'a>(
-    host: Host,
-    config: BrokerConfig,
-    users: Users,
-    stop: BoxFuture<'a, EventId>,
-) -> BoxFuture<'a, ()> {
-    run_broker_with_config_watch(host, config, users, ConfigWatch::default(), stop)
-}
-
-/// Like [`run_broker_with_users`], with a [`ConfigWatch`] that all brokers of the cluster share.
-///
-/// # Panics
-/// If a setting is unknown or invalid. Check the settings first with [`Settings::parse`].
-pub fn run_broker_with_config_watch<'a>(
+pub fn run_broker<'a>(
     host: Host,
     mut config: BrokerConfig,
     users: Users,
-    config_watch: ConfigWatch,
     stop: BoxFuture<'a, EventId>,
 ) -> BoxFuture<'a, ()> {
     Box::pin(async move {
@@ -110,7 +76,7 @@ pub fn run_broker_with_config_watch<'a>(
         let groups = Rc::new(GroupCoordinator::new(partitions.clone()));
         let applier = Rc::new(MetadataApplier::new(partitions.clone(), groups.clone()));
         if config.controllers.is_empty() {
-            run_with_zookeeper(&config, config_watch, applier, proposals, credentials, stop).await;
+            run_with_zookeeper(&config, applier, proposals, credentials, stop).await;
         } else {
             run_with_quorum(config, applier, proposals, credentials, stop).await;
         }
@@ -131,7 +97,6 @@ fn start_background_tasks(partitions: &Rc<Partitions>) {
 
 async fn run_with_zookeeper(
     config: &BrokerConfig,
-    config_watch: ConfigWatch,
     applier: Rc<MetadataApplier>,
     proposals: UnboundedReceiver<Proposal>,
     credentials: Credentials,
@@ -141,7 +106,7 @@ async fn run_with_zookeeper(
     let host = &local.host;
     let session_timeout = u32::try_from(local.settings.zookeeper_session_timeout_ms).unwrap_or(u32::MAX);
     let client = Client::connect(host.clone(), config.zookeeper.clone(), session_timeout);
-    let (zookeeper, events) = ZooKeeper::new(client, config_watch, applier.clone());
+    let (zookeeper, events) = ZooKeeper::new(client, applier.clone());
     // Kafka exits if the ensemble has no quorum for `zookeeper.connection.timeout.ms`. A supervisor keeps restarting
     // it, so a supervised broker waits without a timeout.
     if config.restart.is_none() {

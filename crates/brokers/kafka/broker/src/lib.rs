@@ -22,7 +22,7 @@ mod share;
 mod threads;
 mod util;
 
-pub use broker::{run_broker, run_broker_until, run_broker_with_config_watch, run_broker_with_users};
+pub use broker::run_broker;
 pub use config::{
     BrokerConfig, CONTROLLER_ID_BASE, ConfigError, GroupSettings, Settings, ShareOffsetReset, TopicSettings,
     milliseconds,
@@ -30,7 +30,6 @@ pub use config::{
 pub use controller::run_controller_node;
 pub use flaws::kafka::{Flaw, Flaws};
 pub use framing::kafka_framing;
-pub use metadata::zookeeper::config_watch::ConfigWatch;
 pub use partitions::directories::paths as log_dirs;
 pub use sasl::users::Users;
 // For the fuzz target.

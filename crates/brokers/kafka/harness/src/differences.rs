@@ -80,7 +80,7 @@ fn has_deleted_records(run: &Evidence<'_>) -> bool {
 }
 
 fn stops_a_controller(run: &Evidence<'_>) -> bool {
-    let mut stopped = run.faults(&[Shutdown, RollingRestart]).flat_map(|fault| fault.scope.nodes());
+    let mut stopped = run.faults(&[Shutdown, RollingRestart]).flat_map(|fault| fault.target.nodes());
     stopped.any(|node| run.state.quorum.contains_key(&node))
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use broker::{BrokerConfig, CONTROLLER_ID_BASE, ConfigWatch, Flaw, Users};
+use broker::{BrokerConfig, CONTROLLER_ID_BASE, Flaw, Users};
 use harness::context::RunContext;
 use harness::judge::Judge;
 use harness::topology::service_of;
@@ -29,15 +29,16 @@ pub fn add_cluster(RunContext { world, plan, state, shutdowns, .. }: &RunContext
         let config = controller_config(plan, id);
         world.add_node(&format!("controller-{id}"), move |host| broker::run_controller_node(host, config.clone()));
     }
-    let (users, config_watch) = (users(plan), ConfigWatch::deferred());
+    let users = users(plan);
     for id in 1..=plan.machines().brokers {
-        let (config, users, config_watch) = (broker_config(plan, id), users.clone(), config_watch.clone());
+        let config = broker_config(plan, id);
+        let users = users.clone();
         let (name, shutdowns, state) = (trace::broker_name(id as i32), shutdowns.clone(), state.clone());
         world.add_node(name.as_str(), move |host| {
             let advertised = state.address_at(name, KAFKA_PORT);
             let config = BrokerConfig { port: advertised.port, advertised, ..config.clone() };
             let stop = Box::pin(shutdowns.clone().wait_for_request(name));
-            broker::run_broker_with_config_watch(host, config, users.clone(), config_watch.clone(), stop)
+            broker::run_broker(host, config, users.clone(), stop)
         });
     }
 }

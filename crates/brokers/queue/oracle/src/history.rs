@@ -77,7 +77,7 @@ impl MessageHistory {
 pub fn message_of(events: &[Event], event: &Event) -> Option<u64> {
     let own_message = |event: &Event| MessageStep::of(event).map(|(id, _)| id);
     let EventKind::Violation { evidence, .. } = &event.kind else { return own_message(event) };
-    std::iter::once(&event.cause).chain(evidence).find_map(|id| own_message(find_event(events, *id)?))
+    std::iter::once(&event.cause).chain(evidence.iter()).find_map(|id| own_message(find_event(events, *id)?))
 }
 
 fn find_event(events: &[Event], id: EventId) -> Option<&Event> {

@@ -350,7 +350,7 @@ impl Ledger {
     pub fn disk_replacement(&self, broker: Name) -> Option<Occurrence> {
         let faults = self.state.faults.values();
         let replacements = faults.filter(|it| it.fault_type == Some(plan::FaultType::ReplaceDisk));
-        let last = replacements.filter(|it| it.scope.contains(broker)).max_by_key(|it| it.event)?;
+        let last = replacements.filter(|it| it.target.contains(broker)).max_by_key(|it| it.event)?;
         Some(Occurrence { event: last.event, at: last.began, name: broker })
     }
 }

@@ -86,7 +86,10 @@ impl FinalContext<'_> {
     fn stopped_consumer(&self, life: &MessageLife, queue: Name) -> Option<Name> {
         let (context, settled) = (&self.ledger.context, self.ledger.settled());
         let is_removed = |node: Name| {
-            settled.faults.values().any(|it| it.fault_type == Some(FaultType::RemoveMember) && it.target == node)
+            settled
+                .faults
+                .values()
+                .any(|it| it.fault_type == Some(FaultType::RemoveMember) && it.target.only_node() == Some(node))
         };
         let mut stopped = settled.nodes.iter().filter(|(_, state)| !state.up).map(|(node, _)| *node);
         stopped

@@ -91,7 +91,7 @@ fn writes_without_confirms(run: &Evidence<'_>) -> bool {
 }
 
 fn share_a_node(first: &FaultState, second: &FaultState) -> bool {
-    first.scope.nodes().any(|node| second.scope.contains(node))
+    first.target.nodes().any(|node| second.target.contains(node))
 }
 
 fn steps_a_clock_under_a_time_to_live(run: &Evidence<'_>) -> bool {

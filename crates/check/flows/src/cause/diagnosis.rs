@@ -7,8 +7,7 @@ use steps::{LoggedStep, Role};
 use trace::Name;
 
 use crate::evidence::{AFTERMATH, Evidence, Hop, Trail};
-use crate::history::{FaultSpan, ProcessChange};
-use crate::ids::has_word;
+use crate::history::ProcessChange;
 use crate::item::Item;
 use crate::matching::Comparison;
 
@@ -177,7 +176,7 @@ impl<'a> Diagnosis<'a> {
     /// Whether a fault on one of these nodes is active.
     pub fn has_fault_on(&self, nodes: &[Name], times: &RangeInclusive<u64>) -> bool {
         let mut active = self.run.faults.iter().filter(|fault| fault.overlaps(times));
-        active.any(|fault| nodes.iter().any(|node| acts_on(fault, *node)))
+        active.any(|fault| nodes.iter().any(|node| fault.target.contains(*node)))
     }
 
     /// Whether a fault on the message's way is active, or the step's process ends, between the step and this time.
@@ -194,8 +193,4 @@ impl<'a> Diagnosis<'a> {
 /// Whether the step is a write or a printed fact.
 pub fn has_effect(hop: &Hop<'_>) -> bool {
     matches!(hop.role(), Role::Write | Role::Fact)
-}
-
-fn acts_on(fault: &FaultSpan, node: Name) -> bool {
-    has_word(fault.target.as_str().as_bytes(), node.as_str().as_bytes())
 }

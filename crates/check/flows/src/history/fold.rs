@@ -5,7 +5,9 @@ use std::ops::RangeInclusive;
 
 use judge::service_of;
 use sorted::{Map, Set};
-use trace::{Abandonment, Event, EventKind, Name, Partition, Phase, RemovalReason, Settlement, StopReason};
+use trace::{
+    Abandonment, Event, EventKind, FaultTarget, Name, Partition, Phase, RemovalReason, Settlement, StopReason,
+};
 
 use super::activity::Activity;
 use super::calls::Calls;
@@ -49,7 +51,7 @@ pub struct History {
 pub struct FaultSpan {
     pub id: Name,
     pub kind: Name,
-    pub target: Name,
+    pub target: FaultTarget,
     pub began: Stamp,
     /// In nanoseconds.
     pub ended: Option<u64>,

@@ -114,6 +114,7 @@ fn a_request_that_never_ended_explains_one_unknown_row() {
 fn a_row_without_output_is_explained_by_the_kill_after_its_request() {
     let mut run = Run::default();
     let (fault, kind, target) = (Name::new("kill-1"), Name::new("kill-client"), Name::new("api-0"));
+    let target = trace::FaultTarget::parse(kind, target);
     run.call(1, 200).mail(1, 1).call(20, 0).emit(21, "harness", EventKind::FaultBegan { fault, kind, target });
     run.emit(21, "api-0", EventKind::NodeStopped { reason: StopReason::Crash });
     let finding = run.finish(&[1, 20]).remove(1).findings.remove(0);
@@ -130,6 +131,7 @@ fn a_row_without_output_is_explained_by_the_kill_after_its_request() {
 fn a_row_that_arrived_during_a_partition_is_not_explained_by_a_later_stop() {
     let mut run = Run::default();
     let (fault, kind, target) = (Name::new("cut"), Name::new("partition"), Name::new("api-0 <-> broker-1"));
+    let target = trace::FaultTarget::parse(kind, target);
     run.call(1, 200).mail(1, 1).emit(19, "harness", EventKind::FaultBegan { fault, kind, target });
     run.call(20, 200).emit(22, "harness", EventKind::FaultEnded { fault });
     run.emit(24, "db", EventKind::NodeStopped { reason: StopReason::PowerLoss });

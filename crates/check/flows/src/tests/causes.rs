@@ -9,8 +9,14 @@ fn missing_inputs_are_grouped_and_a_fault_after_later_successes_explains_none() 
     let inputs = [request("a", 1), request("b", 5), request("c", 20), request("d", 21)];
     let kill = Name::new("kill-1");
     let mut example = example(Times::AtLeastOnce, &inputs, &[output("b", 6)]);
-    example.run.faults =
-        vec![FaultSpan { id: kill, kind: kill, target: kill, began: stamp(22), ended: Some(23 * SECOND) }].leak();
+    example.run.faults = vec![FaultSpan {
+        id: kill,
+        kind: kill,
+        target: trace::FaultTarget::node(kill),
+        began: stamp(22),
+        ended: Some(23 * SECOND),
+    }]
+    .leak();
     let summary = &example.result().findings[0].summary;
     let groups = "1 from 1.000 s (away from any fault), 2 from 20.000 s (near kill-1). The first of the largest group, with key `c`";
     assert!(summary.contains(groups), "{summary}");

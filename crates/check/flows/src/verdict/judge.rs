@@ -1,6 +1,6 @@
 //! Decides one flow from the items at its ends.
 
-use judge::{Finding, FindingSubject};
+use judge::Finding;
 use plan::Flow;
 use plan::allowances::covers_signature;
 use trace::EventId;
@@ -222,7 +222,7 @@ fn finding(flow: &Flow, violation: &Violation<'_>) -> Finding {
         event: cause.event,
         at: cause.at,
         evidence: events.filter(|event| *event != cause.event && *event != EventId::ROOT).collect(),
-        subject: FindingSubject::Flow(flow.name()),
+        subject: trace::Subject::Flow(trace::Name::new(&flow.name())),
         participant: None,
     }
 }

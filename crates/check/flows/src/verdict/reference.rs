@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use judge::{Finding, FindingSubject};
+use judge::Finding;
 use outcome::FlowRecord;
 use plan::allowances::covers_signature;
 use plan::{Flow, Reference};
@@ -40,7 +40,7 @@ pub fn judge(compared: &Compared, run: &Effects, with_case: &BTreeSet<usize>, al
         let arrival = run.arrivals[differences[0].input];
         let summary = describe::differences(&differences, inputs, arrival);
         let finding = Finding::new(Flow::SLUG, signature, summary, arrival.event, arrival.at);
-        result.add_violation(Finding { subject: FindingSubject::Flow(result.name.clone()), ..finding });
+        result.add_violation(Finding { subject: trace::Subject::Flow(trace::Name::new(&result.name)), ..finding });
     }
     result.vacuity = vacuity(compared, with_case);
     if result.findings.is_empty() && result.vacuity.is_none() {

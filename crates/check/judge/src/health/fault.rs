@@ -71,8 +71,8 @@ pub struct ActiveFault {
 
 impl ActiveFault {
     /// Reads the fields of a `FaultBegan` event.
-    pub fn new(kind: Name, target: Name) -> ActiveFault {
-        let (nodes, peers, is_one_way) = match FaultTarget::parse(kind, target) {
+    pub fn new(kind: Name, target: FaultTarget) -> ActiveFault {
+        let (nodes, peers, is_one_way) = match target {
             FaultTarget::Links { from, arrow, to } => {
                 (from.iter().collect(), Some(to.iter().collect()), arrow != Arrow::Both)
             }

@@ -138,7 +138,11 @@ mod tests {
             ("broker-1 -> zk-1", false, true),
             ("broker-2 <- broker-1", false, false),
         ] {
-            faults.observe(&event(EventKind::FaultBegan { fault, kind, target: Name::new(target) }));
+            faults.observe(&event(EventKind::FaultBegan {
+                fault,
+                kind,
+                target: trace::FaultTarget::parse(kind, Name::new(target)),
+            }));
             assert_eq!(
                 (faults.affects_node(one), faults.affects_link(member, one)),
                 (node_affected, link_affected),
@@ -152,7 +156,11 @@ mod tests {
 
     fn begin(health: &mut Health, kind: &str, target: &str) {
         let kind = Name::new(kind);
-        health.observe(&event(EventKind::FaultBegan { fault: kind, kind, target: Name::new(target) }));
+        health.observe(&event(EventKind::FaultBegan {
+            fault: kind,
+            kind,
+            target: trace::FaultTarget::parse(kind, Name::new(target)),
+        }));
     }
 
     #[test]

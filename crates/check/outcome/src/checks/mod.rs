@@ -59,6 +59,13 @@ impl Checks {
         }
     }
 
+    /// Records that a part of `check` proved nothing, if its entry has another result.
+    pub fn mark_partial(&mut self, check: &CheckRecord) {
+        if let Some(known) = self.0.iter_mut().find(|known| known.is_same_check(check)) {
+            known.is_partial = known.conclusion() != Conclusion::Incomplete;
+        }
+    }
+
     /// Adds the entries of another run. The result does not depend on the order of the runs.
     pub fn merge(&mut self, other: &Checks) {
         for check in other.iter() {
@@ -129,6 +136,14 @@ mod tests {
         assert_eq!(with(flow("a").not_checked("")), Conclusion::Incomplete);
         assert_eq!(with(flow("a").failed("")), Conclusion::Fail);
         assert_eq!(Checks::default().conclusion(), Conclusion::Incomplete);
+    }
+
+    #[test]
+    fn only_a_check_whose_result_hides_that_it_proved_nothing_is_partial() {
+        let mut checks = Checks::from_iter([flow("a").failed(""), flow("b").not_checked(""), flow("c").failed("")]);
+        checks.mark_partial(&flow("a"));
+        checks.mark_partial(&flow("b"));
+        assert_eq!(checks.iter().map(|check| check.is_partial).collect::<Vec<_>>(), [true, false, false]);
     }
 
     #[test]

@@ -64,13 +64,23 @@ pub struct CheckRecord {
     /// The cause of any result but `held`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub reason: String,
+    /// Whether a part of the check proved nothing, which its result does not show.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_partial: bool,
 }
 
 impl CheckRecord {
     /// A required check that held.
     pub fn held(kind: CheckKind, subject: impl ToString) -> CheckRecord {
         let subject = subject.to_string();
-        CheckRecord { kind, subject, result: CheckResult::Held, required: true, reason: String::new() }
+        CheckRecord {
+            kind,
+            subject,
+            result: CheckResult::Held,
+            required: true,
+            reason: String::new(),
+            is_partial: false,
+        }
     }
 
     /// The entry of a run that could not be carried out.

@@ -193,8 +193,11 @@ mod tests {
             protocol: trace::Protocol::Kafka,
             response: false,
         };
-        let began =
-            EventKind::FaultBegan { fault: Name::new("f"), kind: Name::new("crash"), target: Name::new("broker-1") };
+        let began = EventKind::FaultBegan {
+            fault: Name::new("f"),
+            kind: Name::new("crash"),
+            target: trace::FaultTarget::node(Name::new("broker-1")),
+        };
         let timed_out =
             EventKind::RequestTimedOut { peer: Name::new("broker-1"), api: Name::new("Fetch"), correlation: 7 };
         let story = [
@@ -227,11 +230,21 @@ mod tests {
 
     #[test]
     fn a_fault_that_is_itself_further_evidence_is_explained_in_one_line() {
-        let (name, evidence) = (Name::new("flow"), Box::new([EventId(1), EventId(2)]));
+        let (name, evidence) = (Name::new("flow"), Box::new(vec![EventId(1), EventId(2)]));
         let events = events_of(&[
             ("world", 0, began("cut", "partition", "api-0")),
             ("world", 0, began("kill", "kill-client", "api-0")),
-            ("world", 2, EventKind::Violation { oracle: name, signature: name, summary: "lost".into(), evidence }),
+            (
+                "world",
+                2,
+                EventKind::Violation {
+                    oracle: name,
+                    signature: name,
+                    subject: trace::Subject::Run,
+                    summary: "lost".into(),
+                    evidence,
+                },
+            ),
         ]);
         let text = crate::explain_event(plan::System::Kafka, &events, EventId(3)).unwrap();
         assert_eq!(text.matches("fault cut").count(), 1, "{text}");
@@ -239,8 +252,14 @@ mod tests {
 
     fn violation(evidence: &[u64]) -> EventKind {
         let (oracle, signature) = (Name::new("lost-write"), Name::new("lost-write/x"));
-        let evidence = evidence.iter().map(|id| EventId(*id)).collect();
-        EventKind::Violation { oracle, signature, summary: "a record is lost".into(), evidence }
+        let evidence = Box::new(evidence.iter().map(|id| EventId(*id)).collect());
+        EventKind::Violation {
+            oracle,
+            signature,
+            subject: trace::Subject::Run,
+            summary: "a record is lost".into(),
+            evidence,
+        }
     }
 
     #[test]

@@ -76,9 +76,7 @@ pub(crate) fn last_active_fault<'a>(
                 ended.insert(*fault);
             }
             // The scan runs backwards, so `ended` has the faults that ended between this event and `cause`.
-            EventKind::FaultBegan { fault, kind, target }
-                if !ended.contains(fault) && matches_target(FaultTarget::parse(*kind, *target)) =>
-            {
+            EventKind::FaultBegan { fault, kind, target } if !ended.contains(fault) && matches_target(*target) => {
                 return Some(event);
             }
             _ => {}

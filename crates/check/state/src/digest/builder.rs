@@ -132,10 +132,17 @@ impl DigestBuilder {
         }
     }
 
-    fn on_fault_began(&mut self, event: &Event, fault: Name, kind: Name, target: Name, state: &ClusterState) {
+    fn on_fault_began(
+        &mut self,
+        event: &Event,
+        fault: Name,
+        kind: Name,
+        target: trace::FaultTarget,
+        state: &ClusterState,
+    ) {
         let next_number = self.fault_numbers.len() + 1;
         let number = *self.fault_numbers.entry(fault).or_insert(next_number);
-        let (roles, elected_roles) = self.changes.roles(target, state);
+        let (roles, elected_roles) = target.only_node().map(|node| self.changes.roles(node, state)).unwrap_or_default();
         let step = match &self.step {
             Some((id, text)) if *id == event.cause => text.clone(),
             _ => String::new(),

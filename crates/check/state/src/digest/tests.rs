@@ -46,6 +46,7 @@ fn phase(phase: Phase) -> NodeEvent {
 
 fn fault(kind: &str, target: &str) -> NodeEvent {
     let (fault, kind, target) = (Name::new("f"), Name::new(kind), Name::new(target));
+    let target = trace::FaultTarget::parse(kind, target);
     ("world", EventKind::FaultBegan { fault, kind, target })
 }
 

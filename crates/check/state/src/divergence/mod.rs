@@ -159,7 +159,11 @@ mod tests {
     }
 
     fn began(fault: &str) -> EventKind {
-        EventKind::FaultBegan { fault: Name::new(fault), kind: Name::new("crash"), target: Name::new("broker-1") }
+        EventKind::FaultBegan {
+            fault: Name::new(fault),
+            kind: Name::new("crash"),
+            target: trace::FaultTarget::node(Name::new("broker-1")),
+        }
     }
 
     #[test]

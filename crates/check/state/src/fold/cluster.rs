@@ -35,25 +35,16 @@ pub struct NodeState {
 pub struct FaultState {
     /// The fault's `kind` in the scenario, such as `crash`.
     pub kind: Name,
-    /// The affected nodes or links, as text.
-    pub target: Name,
     /// The kind. `None` in the trace of a later release that has more kinds.
     pub fault_type: Option<FaultType>,
     /// The nodes, links or topic that the fault acts on.
-    pub scope: FaultTarget,
+    pub target: FaultTarget,
     /// The `FaultBegan` event.
     pub event: EventId,
     /// Start time in nanoseconds.
     pub began: u64,
     /// Time of healing in nanoseconds, or `None` while the fault is active.
     pub ended: Option<u64>,
-}
-
-impl FaultState {
-    /// Returns [`FaultState::scope`].
-    pub fn parsed_target(&self) -> FaultTarget {
-        self.scope
-    }
 }
 
 /// The state of a cluster and its clients at one point in a trace.
@@ -134,12 +125,11 @@ impl ClusterState {
             | EventKind::NodePaused
             | EventKind::NodeResumed => self.apply_node(event),
             EventKind::FaultBegan { fault, kind, target } => {
-                let (fault_type, scope) = (FaultType::parse(kind.as_str()), FaultTarget::parse(*kind, *target));
+                let fault_type = FaultType::parse(kind.as_str());
                 let state = FaultState {
                     kind: *kind,
                     target: *target,
                     fault_type,
-                    scope,
                     event: event.id,
                     began: event.at,
                     ended: None,

@@ -257,6 +257,7 @@ mod tests {
     #[test]
     fn an_isolated_leader_is_reported_until_the_fault_ends() {
         let (fault, kind, target) = (Name::new("cut"), Name::new("isolate"), Name::new("broker-1"));
+        let target = trace::FaultTarget::parse(kind, target);
         let cut = ("world", EventKind::FaultBegan { fault, kind, target });
         let (event, words) = obstacle_after(vec![cut.clone()]).unwrap();
         assert_eq!((event, words.as_str()), (6, "broker-1, which leads orders/0, is cut off"));

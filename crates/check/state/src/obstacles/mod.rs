@@ -87,11 +87,11 @@ impl ClusterState {
         if let Some(process) = process.filter(|process| process.paused) {
             return Some((process.event, "is paused".into()));
         }
-        let active_faults = self.faults.values().filter(|fault| fault.ended.is_none() && fault.scope.contains(node));
+        let active_faults = self.faults.values().filter(|fault| fault.ended.is_none() && fault.target.contains(node));
         // A rolling restart does nothing to a node while that runs.
         let active_faults = active_faults.filter(|fault| fault.fault_type != Some(FaultType::RollingRestart));
         let fault = active_faults.max_by_key(|fault| fault.event)?;
-        let has_one_target = fault.target == node;
+        let has_one_target = fault.target.only_node() == Some(node);
         let problem = match fault.fault_type {
             Some(FaultType::Isolate) if has_one_target => "is cut off".to_owned(),
             Some(FaultType::SlowConsumer) => "is slow".to_owned(),

@@ -17,7 +17,11 @@ pub fn events_of(story: &[(&str, u64, EventKind)]) -> Vec<Event> {
 }
 
 pub fn began(fault: &str, kind: &str, target: &str) -> EventKind {
-    EventKind::FaultBegan { fault: Name::new(fault), kind: Name::new(kind), target: Name::new(target) }
+    EventKind::FaultBegan {
+        fault: Name::new(fault),
+        kind: Name::new(kind),
+        target: trace::FaultTarget::parse(Name::new(kind), Name::new(target)),
+    }
 }
 
 pub fn ids(events: &[&Event]) -> Vec<u64> {

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use results::sweep::RunCommand;
 use runner::shell_quote;
 
 use super::Changes;
@@ -34,7 +35,17 @@ pub fn run_arguments(
     seed: u64,
     schedule_seed: Option<u64>,
 ) -> String {
-    let mut args = vec![shell_quote(&path.display().to_string()), "--seed".into(), seed.to_string()];
+    command_without_seed(path, changes, variant, schedule_seed).arguments(seed)
+}
+
+/// Returns the parts of [`run_arguments`] that all seeds share.
+pub fn command_without_seed(
+    path: &Path,
+    changes: &Changes,
+    variant: Option<&str>,
+    schedule_seed: Option<u64>,
+) -> RunCommand {
+    let mut args: Vec<String> = Vec::new();
     if let Some(variant) = variant {
         args.extend(["--variant".into(), shell_quote(variant)]);
     }
@@ -42,7 +53,8 @@ pub fn run_arguments(
         args.extend(["--schedule-seed".into(), schedule_seed.to_string()]);
     }
     args.extend(change_arguments(changes));
-    args.join(" ")
+    let options = args.iter().map(|argument| format!(" {argument}")).collect();
+    RunCommand { scenario: shell_quote(&path.display().to_string()), options }
 }
 
 /// Returns the arguments, without the program's name, that sweep this scenario over 50 seeds, or 5 on an original.

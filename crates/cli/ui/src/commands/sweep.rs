@@ -12,7 +12,7 @@ use scenario::Scenario;
 use sorted::Set;
 use sweep::{Items, Session, SweepOptions, Swept, corpus, ledger, shares_warmup};
 
-use crate::arguments::command_line::{program, run_command};
+use crate::arguments::command_line::{command_without_seed, program};
 use crate::arguments::{Changes, LONG_TIMEOUT, Merge, Sweep, Variants};
 use crate::input::originals;
 use crate::screens::junit::JUNIT;
@@ -36,7 +36,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         scenarios: &scenarios,
         seeds: arguments.seeds.clone().unwrap_or_else(|| sweep::default_seeds(&entries)),
         shard: (shard_index as u64, shard_count as u64),
-        again: &|file, variant, seed| format!("odradek {}", run_command(file, &arguments.changes, variant, seed, None)),
+        command: &|file, variant| command_without_seed(file, &arguments.changes, variant, None),
     };
     let extent = items.extent()?;
     // A test of a program may run only sweeps, and would pass silently if no flow checked its work.

@@ -244,6 +244,7 @@ mod tests {
     #[test]
     fn an_instant_fault_has_a_labelled_mark() {
         let (fault, kind, target) = (Name::new("scale-out"), Name::new("add-member"), Name::new("mail-2"));
+        let target = trace::FaultTarget::parse(kind, target);
         let events = [
             event(1, 2, "world", EventKind::FaultBegan { fault, kind, target }),
             event(2, 2, "world", EventKind::FaultEnded { fault }),

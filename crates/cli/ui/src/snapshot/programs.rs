@@ -90,7 +90,14 @@ mod tests {
         let mut story = story_of(vec![
             ("world", EventKind::PhaseBegan { phase: Phase::Chaos }),
             ("a-0", EventKind::ProgramWarned { problem: Name::new("writes-outside"), subject: Name::new("/var/a") }),
-            ("world", EventKind::FaultBegan { fault, kind: Name::new("crash"), target: Name::new("broker-1") }),
+            (
+                "world",
+                EventKind::FaultBegan {
+                    fault,
+                    kind: Name::new("crash"),
+                    target: trace::FaultTarget::node(Name::new("broker-1")),
+                },
+            ),
             ("a-0", exit()),
             ("b-0", exit()),
             ("world", EventKind::FaultEnded { fault }),

@@ -63,7 +63,14 @@ impl<F: Fn(&Plan) -> Answer> ScriptedRunner<F> {
                 duplicates: 0,
                 longest_wait_ns: 0,
             });
-            result.record.fates.push(FateRecord { topic: topic.clone(), reader, acked, fates, causes });
+            result.record.fates.push(FateRecord {
+                topic: topic.clone(),
+                reader,
+                acked,
+                fates,
+                causes,
+                loss_reason: None,
+            });
         }
         result
     }

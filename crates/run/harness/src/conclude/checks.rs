@@ -1,6 +1,6 @@
 //! Gives each check of a plan its result, from the violations and the vacuous checks of its run.
 
-use judge::{Finding, FindingSubject, Summary};
+use judge::{Finding, Summary};
 use outcome::{CheckKind, CheckRecord, Checks, ViolationRecord, declared_checks};
 use plan::{Plan, Query};
 
@@ -43,13 +43,16 @@ pub(crate) fn list(
         CheckKind::Sometimes if !is_reached(&check.subject) => check.not_checked("only a sweep of seeds must reach it"),
         _ => check,
     }));
+    for vacuity in vacuities.iter().filter(|vacuity| vacuity.check.kind != CheckKind::Always) {
+        checks.mark_partial(&vacuity.check);
+    }
     checks
 }
 
 /// The check to which a violation belongs.
 fn violated_check(finding: &Finding) -> CheckRecord {
     // Flows that differ only in `where_output` share their signatures.
-    if let FindingSubject::Flow(name) = &finding.subject {
+    if let trace::Subject::Flow(name) = &finding.subject {
         return CheckRecord::held(CheckKind::Flow, name);
     }
     let signature = plan::Signature(&finding.signature);

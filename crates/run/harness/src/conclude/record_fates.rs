@@ -8,12 +8,14 @@ use state::story::{ClosingLine, FateSummary};
 
 /// Converts the rows for [`RunRecord::fates`].
 pub(crate) fn records(rows: &[FateRow]) -> Vec<FateRecord> {
+    let is_loss = |cause: &&judge::FateCause| matches!(cause.fate, Fate::Lost | Fate::Dropped);
     let record = |row: &FateRow| FateRecord {
         topic: row.topic.to_string(),
         reader: row.reader.to_string(),
         acked: row.acked,
         fates: row.counts.clone().into_iter().collect(),
         causes: row.causes.iter().map(judge::FateCause::line).collect(),
+        loss_reason: row.causes.iter().find(is_loss).map(|cause| cause.why.clone()),
     };
     rows.iter().map(record).collect()
 }

@@ -48,7 +48,7 @@ fn durations_fall_into_coarse_buckets() {
 fn a_finding_of_a_flow_fails_the_check_of_its_subject_whatever_its_summary_says() {
     let summary = "a to c: 1 input has no output".to_owned();
     let mut finding = Finding::new(plan::Flow::SLUG, "flow/missing/a".into(), summary, trace::EventId::ROOT, 0);
-    finding.subject = judge::FindingSubject::Flow("a to b".into());
+    finding.subject = trace::Subject::Flow("a to b".into());
     let record = conclude_with(|recording| recording.results.findings.push(finding));
     let check = record.checks.decisive().unwrap();
     assert_eq!((check.kind, check.subject.as_str()), (CheckKind::Flow, "a to b"));

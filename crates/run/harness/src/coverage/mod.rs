@@ -83,9 +83,7 @@ impl Collector {
         match &event.kind {
             EventKind::PhaseBegan { phase: Phase::Chaos } => self.reached.begin_chaos(),
             EventKind::PhaseBegan { phase } => self.has_ended = *phase == Phase::Verify,
-            EventKind::FaultBegan { fault, kind, target } => {
-                self.faults.push((*fault, *kind, FaultTarget::parse(*kind, *target)))
-            }
+            EventKind::FaultBegan { fault, kind, target } => self.faults.push((*fault, *kind, *target)),
             EventKind::FaultEnded { fault } => self.faults.retain(|(id, ..)| id != fault),
             _ => {
                 self.observe_step(event);

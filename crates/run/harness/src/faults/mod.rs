@@ -276,7 +276,7 @@ impl Injector {
         let kind = EventKind::FaultBegan {
             fault: Name::new(&fault.id),
             kind: Name::new(fault.kind.name()),
-            target: target::event_target(&fault.kind, &first, &second).to_name(),
+            target: target::event_target(&fault.kind, &first, &second),
         };
         let begun = self.run.world.emit(cause, kind);
         self.run.state.has_had_faults.set(true);

@@ -86,8 +86,11 @@ impl Injector {
                 let others = injector.nodes_except(|name| name == node.as_str());
                 let others: Vec<Name> = others.iter().map(|name| Name::new(name)).collect();
                 let step = Name::new(&format!("{}.{node}", injector.fault(fault_index).id));
-                let kind =
-                    EventKind::FaultBegan { fault: step, kind: Name::new(FaultType::Isolate.name()), target: node };
+                let kind = EventKind::FaultBegan {
+                    fault: step,
+                    kind: Name::new(FaultType::Isolate.name()),
+                    target: trace::FaultTarget::node(node),
+                };
                 let event = world.emit(begun, kind);
                 world.cut(event, &Direction::Both.links(&[node], &others));
                 own_cuts.steps.borrow_mut().push((event, Some(step), true));

@@ -98,7 +98,7 @@ mod tests {
             FaultKind::Reassign { topic: topic(), partition: 1, replicas: vec![4, 3], throttle: None },
         ] {
             let target = event_target(&kind, &[], &[]);
-            assert_eq!(FaultTarget::parse(Name::new(kind.name()), target.to_name()), target);
+            assert_eq!(FaultTarget::parse(Name::new(kind.name()), Name::new(&target.to_string())), target);
             assert_eq!(Some(target.to_string()), kind.describe_action());
         }
     }

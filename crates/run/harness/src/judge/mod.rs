@@ -296,8 +296,9 @@ impl Judge {
             let kind = EventKind::Violation {
                 oracle: Name::new(finding.oracle),
                 signature: Name::new(&finding.signature),
+                subject: finding.subject,
                 summary: finding.summary.clone().into(),
-                evidence: finding.evidence.as_slice().into(),
+                evidence: Box::new(finding.evidence.clone()),
             };
             let violation = self.0.world.emit(finding.event, kind);
             let journeys = folds.flows.iter().flat_map(|flow| &flow.journeys);

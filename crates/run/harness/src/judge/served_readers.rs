@@ -56,7 +56,7 @@ impl ServedReaders {
 fn find_sole_outage(View { plan, state, .. }: &View<'_>) -> Option<(EventId, u64)> {
     let is_outage = |fault: &&FaultState| {
         matches!(fault.fault_type, Some(FaultType::Crash | FaultType::Shutdown))
-            && fault.scope.nodes().all(|node| trace::broker_id(node).is_some())
+            && fault.target.nodes().all(|node| trace::broker_id(node).is_some())
             && fault.ended.is_none()
     };
     let outage = state.faults.values().filter(is_outage).map(|fault| fault.event).max()?;

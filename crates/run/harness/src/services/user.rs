@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 pub use flows::Fact;
 use host::{Host, LocalBoxFuture};
-use judge::{Context, Finding, FindingSubject};
+use judge::{Context, Finding};
 use plan::Plan;
 use sorted::Map;
 use trace::{Event, EventId, EventKind, Name};
@@ -100,7 +100,7 @@ impl UserServices {
                     event,
                     at,
                     evidence,
-                    subject: FindingSubject::Run,
+                    subject: trace::Subject::Run,
                     participant: None,
                 });
             }

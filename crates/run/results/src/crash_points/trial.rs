@@ -185,7 +185,7 @@ impl FailedTrial {
         let (signature, summary, violation) = (worst.signature.clone(), worst.summary.clone(), worst.number);
         let (violation, mistake) =
             (violation.filter(|_| outcome != Outcome::Error), record.mistake(&signature).cloned());
-        let unchecked = record.checks.iter().filter(|check| was_not_made(check, record));
+        let unchecked = record.checks.iter().filter(|check| was_not_made(check));
         FailedTrial {
             load,
             signature,
@@ -225,8 +225,7 @@ impl FailedTrial {
     }
 }
 
-/// Whether a required check was left out, wholly or in part. The entry of a check that has also failed shows only the failure.
-fn was_not_made(check: &CheckRecord, record: &RunRecord) -> bool {
-    let prefix = format!("{}: ", check.name());
-    check.conclusion() == Conclusion::Incomplete || record.vacuous.iter().any(|entry| entry.starts_with(&prefix))
+/// Whether a required check was left out, wholly or in part.
+fn was_not_made(check: &CheckRecord) -> bool {
+    check.conclusion() == Conclusion::Incomplete || check.is_partial
 }

@@ -86,7 +86,7 @@ fn entries(folder: &Path, runs: &[&Line]) -> Vec<Entry> {
         let mut entry = Entry::of(&violation, &directory(folder, lines[0]));
         (entry.count, entry.example) = (counted(lines.len() as u64, "run"), describe(lines[0]));
         entry.file.clone_from(&lines[0].file);
-        let again = lines[0].record.again.trim_start_matches("odradek ").to_owned();
+        let again = format!("run {}", lines[0].run_arguments());
         let why = std::mem::replace(&mut entry.explanation.command, again);
         if has_directory(lines[0]) {
             entry.commands.insert(0, ("why", why));

@@ -52,6 +52,9 @@ pub struct Line {
     pub executable: String,
     /// The scenario's file.
     pub file: String,
+    /// The arguments that run the scenario. Older builds did not record them: use [`Line::run_command`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub command: Option<super::RunCommand>,
     /// The marks that the scenario expects some run of the sweep to reach.
     pub sometimes: Vec<String>,
     /// The number of runs in the whole sweep.

@@ -229,8 +229,7 @@ impl Control {
         let event = self.record(EventKind::FaultBegan {
             fault: Name::new(&fault),
             kind: Name::new(fault_type.name()),
-            target: FaultTarget::Nodes(NodeList::new(&nodes.iter().map(|node| node.name()).collect::<Vec<_>>()))
-                .to_name(),
+            target: FaultTarget::Nodes(NodeList::new(&nodes.iter().map(|node| node.name()).collect::<Vec<_>>())),
         });
         let link = link.map(|(selector, effect)| LinkFault { fault: event, hit: selector, harm: effect });
         let affects_links = link.is_some();

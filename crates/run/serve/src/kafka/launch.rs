@@ -50,7 +50,7 @@ pub(super) fn start(
             start_broker(options, tls, move |host| {
                 let stop = wait_for_shutdown(host.started(), shutdown);
                 let users = users.iter().fold(Users::default(), |all, user| all.with(&user.name, &user.password));
-                broker::run_broker_with_users(host, config, users, Box::pin(stop))
+                broker::run_broker(host, config, users, Box::pin(stop))
             })
         }
     }

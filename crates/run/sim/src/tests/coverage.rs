@@ -48,7 +48,14 @@ fn failover(topic: &str, leader: i32, leader_epoch: i32, faulty: i32) -> Coverag
             },
         ),
         (world, EventKind::PhaseBegan { phase: Phase::Chaos }),
-        (world, EventKind::FaultBegan { fault: "a".into(), kind: "crash".into(), target: broker_name(faulty) }),
+        (
+            world,
+            EventKind::FaultBegan {
+                fault: "a".into(),
+                kind: "crash".into(),
+                target: trace::FaultTarget::node(broker_name(faulty)),
+            },
+        ),
         (node, EventKind::NodeStopped { reason: StopReason::Crash }),
     ])
 }

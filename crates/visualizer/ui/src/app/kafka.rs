@@ -13,7 +13,7 @@ pub(crate) const NAVIGATION: Navigation =
 
 /// Selects the offset at which the logs diverge, or the lost record.
 fn on_evidence(focus: Focus, model: &Model, item: &ViolationItem) -> Focus {
-    let Some(partition) = item.partition().or(focus.partition) else { return focus };
+    let Some(partition) = item.subject.partition().or(focus.partition) else { return focus };
     let events = proof(model, item).filter(|kind| kind.partition() == Some(partition));
     let offset_of = |kind| partition_and_offset(kind).1;
     let acknowledged = events.clone().find(|kind| matches!(kind, EventKind::RecordAcked { .. })).and_then(offset_of);

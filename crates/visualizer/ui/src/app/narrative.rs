@@ -284,7 +284,11 @@ mod tests {
         let kinds = [
             decided(2, 0, &[1, 2, 3]),
             EventKind::PhaseBegan { phase: Phase::Chaos },
-            EventKind::FaultBegan { fault, kind: Name::new("crash"), target: Name::new("broker-2") },
+            EventKind::FaultBegan {
+                fault,
+                kind: Name::new("crash"),
+                target: trace::FaultTarget::node(Name::new("broker-2")),
+            },
             decided(3, 1, &[1, 3]),
             EventKind::NoteShown { note: 0 },
             EventKind::FaultEnded { fault },

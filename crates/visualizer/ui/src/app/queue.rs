@@ -27,6 +27,6 @@ fn select(model: &Model, name: Name) -> Result<Command, String> {
 
 /// Selects the queue of the violation.
 fn on_evidence(focus: Focus, model: &Model, item: &ViolationItem) -> Focus {
-    let queue = model.queues().all.keys().copied().find(|queue| item.is_in_queue(*queue));
+    let queue = model.queues().all.keys().copied().find(|queue| item.subject == trace::Subject::Queue(*queue));
     Focus { queue: queue.or(focus.queue), ..focus }
 }

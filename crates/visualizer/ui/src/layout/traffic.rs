@@ -120,7 +120,7 @@ fn cuts(model: &Model, view: &View, lanes: &[Name]) -> Vec<CutOff> {
     for fault in link_faults {
         let Some((x, width)) = view.clip(model, fault.index, fault.ended.map(|(index, _)| index)) else { continue };
         let lane_of = |node: Name| lanes.iter().position(|lane| *lane == node);
-        let nodes = marked_nodes(FaultTarget::parse(fault.kind, fault.target));
+        let nodes = marked_nodes(fault.target);
         cuts.extend(nodes.into_iter().filter_map(lane_of).map(|lane| CutOff { lane, x, width }));
     }
     cuts

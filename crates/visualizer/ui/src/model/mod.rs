@@ -33,7 +33,6 @@ mod story;
 mod system;
 mod tally;
 mod traffic;
-mod violation_subject;
 pub(crate) mod wording;
 
 use std::collections::BTreeSet;

@@ -2,7 +2,7 @@
 
 use figures::journey::is_flow;
 use plan::Plan;
-use trace::{Event, EventKind, Name, NodeName};
+use trace::{Event, EventKind, FaultTarget, Name, NodeName};
 
 use crate::system::Support;
 
@@ -17,6 +17,8 @@ pub struct ViolationItem {
     pub oracle: Name,
     /// The key by which equal failures are grouped: oracle, evidence and protocol step.
     pub signature: Name,
+    /// The partition, queue or flow in which the violation occurred.
+    pub subject: trace::Subject,
     /// The evidence in a sentence.
     pub summary: String,
     /// The index of the event that committed the violation.
@@ -36,8 +38,8 @@ pub struct FaultItem {
     pub fault: Name,
     /// The fault's kind as written in a scenario. Empty if the fault had no effect.
     pub kind: Name,
-    /// The fault's target, such as `broker-1 <-> broker-2`.
-    pub target: Name,
+    /// The fault's target, such as `broker-1 <-> broker-2`. Has no node if the fault had no effect.
+    pub target: FaultTarget,
     /// The index and time (ns) of the event that healed the fault.
     pub ended: Option<(usize, u64)>,
     /// The reason why the fault had no effect, if it had none.
@@ -123,7 +125,7 @@ impl Outline {
         match &event.kind {
             EventKind::NodeStarted { .. } => self.add_node(event.node),
             EventKind::StoreLockChanged { .. } => self.add_store(event.node),
-            EventKind::Violation { oracle, signature, summary, .. } => {
+            EventKind::Violation { oracle, signature, subject, summary, .. } => {
                 let expected =
                     plan.is_some_and(|plan| plan.expect.violation.iter().any(|slug| slug == oracle.as_str()));
                 // The violations of flows come first, as in the terminal.
@@ -138,6 +140,7 @@ impl Outline {
                         at: event.at,
                         oracle: *oracle,
                         signature: *signature,
+                        subject: *subject,
                         summary: summary.to_string(),
                         commits: cause,
                         expected,
@@ -166,7 +169,7 @@ impl Outline {
                 at: event.at,
                 fault: *fault,
                 kind: Name::new(""),
-                target: Name::new(""),
+                target: FaultTarget::Nodes(trace::NodeList::new(&[])),
                 ended: Some((index, event.at)),
                 without_effect: Some(*reason),
             }),

@@ -73,7 +73,11 @@ impl TraceBuilder {
     }
 
     pub(crate) fn fault(&mut self, fault: &str, kind: &str, target: &str) -> u64 {
-        let kind = EventKind::FaultBegan { fault: Name::new(fault), kind: Name::new(kind), target: Name::new(target) };
+        let kind = EventKind::FaultBegan {
+            fault: Name::new(fault),
+            kind: Name::new(kind),
+            target: trace::FaultTarget::parse(Name::new(kind), Name::new(target)),
+        };
         self.emit("world", 0, kind)
     }
 
@@ -128,7 +132,7 @@ fn the_bundled_trace_has_two_expected_losses_after_a_fault() {
     let outline = model.outline();
     assert_eq!(outline.violations.len(), 2);
     assert!(outline.violations.iter().all(|item| item.expected && item.oracle == Name::new("lost-write")));
-    assert_eq!(outline.faults[0].target, Name::new("broker-1"));
+    assert_eq!(outline.faults[0].target.only_node(), Some(Name::new("broker-1")));
     assert!(outline.faults[0].ended.is_some());
     assert_eq!(outline.topics[0].partitions, [0]);
     let brokers = outline.nodes.iter().filter(|node| node.role == NodeRole::Broker);

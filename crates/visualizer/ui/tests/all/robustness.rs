@@ -124,7 +124,10 @@ fn a_trace_of_a_program_and_a_stub_without_brokers_is_shown() {
     let (client, method) = (Name::new("shop-0"), Name::new("POST"));
     builder.emit("payments", EventKind::HttpRequested { client, method, path: "/charge".into(), status: 200 });
     let (fault, kind) = (Name::new("cut"), Name::new("isolate"));
-    builder.emit("world", EventKind::FaultBegan { fault, kind, target: Name::new("payments") });
+    builder.emit(
+        "world",
+        EventKind::FaultBegan { fault, kind, target: trace::FaultTarget::parse(kind, Name::new("payments")) },
+    );
     let mut harness = exercise_ui(Model::new(header(), builder.0, None));
     assert!(harness.query_all_by_label_contains("node shop-0: up").next().is_some());
     run(&mut harness, Command::Layout(Preset::Watch));

@@ -41,6 +41,7 @@ async fn inject_faults(world: World, seed: u64) {
         let id = entropy.below(3) as i32 + 1;
         let duration = (1 + entropy.below(12)) * SECOND;
         let (fault, kind, target) = (Name::new("chaos"), Name::new("test"), name(id));
+        let target = trace::FaultTarget::parse(kind, target);
         let fault = world.emit(ROOT, trace::EventKind::FaultBegan { fault, kind, target });
         match entropy.below(4) {
             0 => {

@@ -1,6 +1,5 @@
 //! Tests that changed settings and quotas reach every broker through ZooKeeper, also under faults.
 
-use broker::ConfigWatch;
 use host::sim::Latency;
 use trace::{EventId, Name};
 use wire::kafka::ErrorCode;
@@ -12,22 +11,20 @@ use crate::support::*;
 /// Starts a fault on broker 2, changes a quota and a topic's setting through broker 1, and kills broker 1. The fault
 /// ends 40 s later. The effects are checked without describe requests, which would make the broker reload.
 fn assert_changes_survive(fault: impl AsyncFnOnce(&mut Cluster, EventId) + Copy + Send + 'static) {
-    for config_watch in [ConfigWatch::default, ConfigWatch::deferred] {
-        simulate(86, async move |world| {
-            let mut cluster = Cluster::start_with_ensemble(world, config_watch()).await;
-            cluster.create_topic_on(&[2]).await;
-            cluster.await_partition(1, Some(2), &[2]).await;
-            fault(&mut cluster, ROOT).await;
-            assert_eq!(set_quota(&cluster, 1, "producer_byte_rate", Some(1_000.0)).await, ErrorCode::None);
-            assert_eq!(cluster.set_topic_config(1, "min.insync.replicas", Some("2"), false).await, ErrorCode::None);
-            cluster.world.kill(name(1), ROOT);
-            cluster.world.sleep(40 * SECOND).await;
-            cluster.world.heal(ROOT);
-            cluster.world.sleep(60 * SECOND).await;
-            assert_eq!(cluster.produce(2, -1, &["a"]).await, Err(ErrorCode::NotEnoughReplicas));
-            assert!(!produce(&cluster, 2, 20_000).await.is_zero(), "the quota applies");
-        });
-    }
+    simulate(86, async move |world| {
+        let mut cluster = Cluster::start_with_ensemble(world).await;
+        cluster.create_topic_on(&[2]).await;
+        cluster.await_partition(1, Some(2), &[2]).await;
+        fault(&mut cluster, ROOT).await;
+        assert_eq!(set_quota(&cluster, 1, "producer_byte_rate", Some(1_000.0)).await, ErrorCode::None);
+        assert_eq!(cluster.set_topic_config(1, "min.insync.replicas", Some("2"), false).await, ErrorCode::None);
+        cluster.world.kill(name(1), ROOT);
+        cluster.world.sleep(40 * SECOND).await;
+        cluster.world.heal(ROOT);
+        cluster.world.sleep(60 * SECOND).await;
+        assert_eq!(cluster.produce(2, -1, &["a"]).await, Err(ErrorCode::NotEnoughReplicas));
+        assert!(!produce(&cluster, 2, 20_000).await.is_zero(), "the quota applies");
+    });
 }
 
 fn cut_from_zookeeper(cluster: &Cluster, fault: EventId) {

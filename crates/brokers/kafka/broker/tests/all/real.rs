@@ -90,7 +90,7 @@ fn the_same_broker_serves_real_sockets() {
             data: "data".to_owned(),
             restart: Some(std::time::Duration::from_millis(500)),
         };
-        Box::pin(broker::run_broker(host, config))
+        crate::support::run_until_killed(host, config)
     });
     let start_time = std::time::Instant::now();
     let metadata = loop {

@@ -20,7 +20,12 @@ fn a_controlled_shutdown_moves_leaderships_and_skips_recovery() {
                 stop_signal.notified().await;
                 ROOT
             };
-            broker::run_broker_until(host, broker_config(4, SETTINGS, broker::Flaws::NONE), stop)
+            broker::run_broker(
+                host,
+                broker_config(4, SETTINGS, broker::Flaws::NONE),
+                broker::Users::default(),
+                Box::pin(stop),
+            )
         };
         let mut cluster = Cluster::start(world, 3, SETTINGS).await;
         add_node(&cluster.world, "broker-4", boot);

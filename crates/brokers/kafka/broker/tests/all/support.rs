@@ -84,14 +84,14 @@ impl Cluster {
         let members = BTreeMap::from([(1, Name::new("zk-1"))]);
         add_node(&world, "zk-1", move |host| zookeeper::run_member(host, MemberConfig::new(1, members.clone())));
         for id in 1..=brokers {
-            let boot = move |host| broker::run_broker(host, broker_config(id, settings, flaws));
+            let boot = move |host| run_until_killed(host, broker_config(id, settings, flaws));
             add_node(&world, name(id).as_str(), boot);
         }
         Cluster::boot(world, brokers).await
     }
 
     /// Starts three ZooKeeper servers and three brokers. Each broker uses only the server with its own id.
-    pub async fn start_with_ensemble(world: World, config_watch: broker::ConfigWatch) -> Cluster {
+    pub async fn start_with_ensemble(world: World) -> Cluster {
         let members: BTreeMap<u32, Name> = (1..=3).map(|id| (id, Name::new(&format!("zk-{id}")))).collect();
         for (&id, &server) in &members {
             let members = members.clone();
@@ -102,11 +102,7 @@ impl Cluster {
                 zookeeper: vec![Address::new(server, 2181)],
                 ..broker_config(id as i32, &[], Flaws::NONE)
             };
-            let watch = config_watch.clone();
-            add_node(&world, name(config.id).as_str(), move |host| {
-                let stop = Box::pin(std::future::pending());
-                broker::run_broker_with_config_watch(host, config.clone(), Default::default(), watch.clone(), stop)
-            });
+            add_node(&world, name(config.id).as_str(), move |host| run_until_killed(host, config.clone()));
         }
         Cluster::boot(world, 3).await
     }
@@ -128,7 +124,7 @@ impl Cluster {
         let controller = BrokerConfig { port: advertised.port, advertised, rack: None, ..config(id) };
         add_node(&world, "controller-1", move |host| broker::run_controller_node(host, controller.clone()));
         for config in (1..=brokers).map(config) {
-            add_node(&world, name(config.id).as_str(), move |host| broker::run_broker(host, config.clone()));
+            add_node(&world, name(config.id).as_str(), move |host| run_until_killed(host, config.clone()));
         }
         Cluster::boot(world, brokers).await
     }
@@ -431,6 +427,7 @@ pub fn links(id: i32, peers: &[Name]) -> Vec<(Name, Name)> {
 
 pub fn fault(cluster: &Cluster, target: &str) -> trace::EventId {
     let (fault, kind, target) = (Name::new("fault"), Name::new("test"), Name::new(target));
+    let target = trace::FaultTarget::parse(kind, target);
     cluster.world.emit(ROOT, EventKind::FaultBegan { fault, kind, target })
 }
 
@@ -481,4 +478,9 @@ pub async fn start_with_separate_controller(world: World, flaws: Flaws) -> (Clus
         .await;
     cluster.world.sleep(2 * SECOND).await;
     (cluster, replicas.try_into().expect("three of four"))
+}
+
+/// Runs a broker that has no users and is never asked to shut down.
+pub fn run_until_killed(host: host::Host, config: BrokerConfig) -> host::LocalBoxFuture<()> {
+    broker::run_broker(host, config, broker::Users::default(), Box::pin(std::future::pending()))
 }

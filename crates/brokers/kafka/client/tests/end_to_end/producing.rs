@@ -118,7 +118,14 @@ fn a_producer_survives_a_cut_link_and_sends_nothing_twice() {
                 send(&producer, 0).await;
                 let response_link = [(Name::new("broker-1"), Name::new("client"))];
                 let fault = (Name::new("cut"), Name::new("partition"), Name::new("broker-1 -> client"));
-                let fault = world.emit(ROOT, EventKind::FaultBegan { fault: fault.0, kind: fault.1, target: fault.2 });
+                let fault = world.emit(
+                    ROOT,
+                    EventKind::FaultBegan {
+                        fault: fault.0,
+                        kind: fault.1,
+                        target: trace::FaultTarget::parse(fault.1, fault.2),
+                    },
+                );
                 world.cut(fault, &response_link);
                 for sequence in 1..10 {
                     producer.send(record(sequence)).await.unwrap();

@@ -88,7 +88,7 @@ impl Removals {
             EventKind::FaultBegan { kind, target, .. }
                 if FaultType::parse(kind.as_str()) == Some(FaultType::DeleteTopic) =>
             {
-                if let FaultTarget::Topic { name, .. } = FaultTarget::parse(*kind, *target) {
+                if let FaultTarget::Topic { name, .. } = *target {
                     self.delete_faults.insert(name, event.id);
                 }
             }

@@ -161,10 +161,10 @@ impl World {
         all.filter(move |replica| Some(replica.broker) == broker)
     }
 
-    fn on_fault(&mut self, event: EventId, kind: Name, target: Name) {
+    fn on_fault(&mut self, event: EventId, kind: Name, target: FaultTarget) {
         let Some(fault_type) = FaultType::parse(kind.as_str()) else { return };
         self.has_faults = true;
-        for name in FaultTarget::parse(kind, target).nodes() {
+        for name in target.nodes() {
             // A producer's state expires by its own timestamps and by a broker's clock.
             let is_metadata_node = matches!(trace::NodeName::of(name).group(), "zk" | "controller");
             self.has_wrong_clock |= fault_type == FaultType::Clock && !is_metadata_node;

@@ -14,7 +14,7 @@
 use judge::{Fate, FateRow, Findings, ViolationDraft};
 use plan::{FaultType, OracleId};
 use sorted::Set;
-use trace::{EventId, EventKind, FaultTarget, Name, StopReason};
+use trace::{EventId, EventKind, Name, StopReason};
 
 use crate::judge::{EventContext, FinalContext, Oracle};
 
@@ -29,7 +29,7 @@ impl Oracle for NeverRead {
         if let EventKind::FaultBegan { kind, target, .. } = &ctx.event.kind
             && FaultType::parse(kind.as_str()) == Some(FaultType::RemoveMember)
         {
-            self.removed.extend(FaultTarget::parse(*kind, *target).nodes());
+            self.removed.extend(target.nodes());
         }
     }
 

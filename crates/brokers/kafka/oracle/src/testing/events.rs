@@ -76,6 +76,7 @@ impl TestRun {
 
     pub fn fault(&mut self, kind: &str, target: &str) -> &mut TestRun {
         let (fault, kind, target) = (Name::new("f"), Name::new(kind), Name::new(target));
+        let target = trace::FaultTarget::parse(kind, target);
         self.emit("world", EventKind::FaultBegan { fault, kind, target })
     }
 

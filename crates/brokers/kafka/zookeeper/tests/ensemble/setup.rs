@@ -147,7 +147,10 @@ impl Ensemble {
     /// Begins a fault that cuts these links, one way.
     pub fn cut_links(&self, name: &str, links: &[(Name, Name)]) -> EventId {
         let (fault, kind) = (Name::new(name), Name::new("partition"));
-        let fault = self.world.emit(NO_CAUSE, EventKind::FaultBegan { fault, kind, target: Name::new("links") });
+        let fault = self.world.emit(
+            NO_CAUSE,
+            EventKind::FaultBegan { fault, kind, target: trace::FaultTarget::node(Name::new("links")) },
+        );
         self.world.cut(fault, links);
         fault
     }

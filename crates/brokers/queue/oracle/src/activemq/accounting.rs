@@ -45,7 +45,7 @@ fn is_member(ledger: &Ledger, life: &MessageLife, queue: Name) -> bool {
     let last_start = ledger.subscription(queue, Name::new(&subscription.node), life.steps[0].event).map(|it| it.began);
     let is_removal = |fault: &state::FaultState| {
         fault.fault_type == Some(FaultType::RemoveMember)
-            && fault.target.as_str() == subscription.node
+            && fault.target.only_node() == Some(Name::new(&subscription.node))
             && life.acceptance().is_some_and(|accepted| fault.event < accepted.event)
             && last_start.is_none_or(|start| start < fault.event)
     };
@@ -165,7 +165,7 @@ fn follow_removal(rules: &Rules, removal: &MessageStep, reason: RemovalReason) -
 pub fn has_clock_fault(ledger: &Ledger, life: &MessageLife, removal: &MessageStep) -> bool {
     let is_involved = |node: Name| broker_id(node).is_some() || life.steps.iter().any(|step| step.node == node);
     let mut faults = ledger.state.faults.values().filter(|fault| fault.fault_type == Some(FaultType::Clock));
-    faults.any(|it| it.event < removal.event && it.scope.nodes().any(is_involved))
+    faults.any(|it| it.event < removal.event && it.target.nodes().any(is_involved))
 }
 
 /// Whether the producer audit must recognise the message when its producer sends it again.

@@ -101,7 +101,7 @@ fn is_delayed_by_clock(ledger: &Ledger, life: &MessageLife) -> bool {
     let settled = ledger.settled();
     let has_wrong_clock = |step: &MessageStep| {
         let mut faults = settled.faults.values().filter(|fault| fault.fault_type == Some(FaultType::Clock));
-        faults.any(|it| it.scope.contains(step.node) && (it.began..=it.ended.unwrap_or(u64::MAX)).contains(&step.at))
+        faults.any(|it| it.target.contains(step.node) && (it.began..=it.ended.unwrap_or(u64::MAX)).contains(&step.at))
     };
     let is_held_up = |life: &MessageLife, queue: Name| {
         let steps = || life.steps_in(queue).filter(|step| step.event <= settled.last);

@@ -52,7 +52,7 @@ impl Replicas {
                 let has_new_disk = |fault: &state::FaultState| {
                     fault.fault_type == Some(plan::FaultType::ReplaceDisk)
                         && fault.event > flush
-                        && fault.scope.contains(node)
+                        && fault.target.contains(node)
                 };
                 if term > flushed_term || ledger.state.faults.values().any(has_new_disk) {
                     return None;

@@ -70,11 +70,11 @@ impl Connections {
         }
     }
 
-    fn on_fault(&mut self, kind: Name, target: Name, ledger: &Ledger) {
+    fn on_fault(&mut self, kind: Name, target: FaultTarget, ledger: &Ledger) {
         use FaultType as T;
         if let Some(T::Shutdown | T::RemoveMember | T::RollingRestart) = FaultType::parse(kind.as_str()) {
             let is_up = |node: &Name| ledger.state.nodes.get(node).is_some_and(|it| it.up);
-            self.leaving.extend(FaultTarget::parse(kind, target).nodes().filter(is_up));
+            self.leaving.extend(target.nodes().filter(is_up));
             self.holders.values_mut().for_each(|it| it.may_be_cancelled |= self.leaving.contains(&it.client));
         }
     }

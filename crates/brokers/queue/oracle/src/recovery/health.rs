@@ -4,7 +4,7 @@
 
 use judge::{ActiveFault, FaultEffect, Health, LinkStatus, NodeStatus, RecoveryTimeouts};
 use sorted::Map;
-use trace::{Event, EventKind, Name, StopReason, broker_id};
+use trace::{Event, EventKind, FaultTarget, Name, StopReason, broker_id};
 
 use super::SECOND;
 
@@ -68,7 +68,7 @@ fn recovery_time(outage: u64, (a, b): (Name, Name), timeouts: &RecoveryTimeouts)
 
 /// Reads a `FaultBegan`. A link counts as cut only if no frame arrives in either direction, and any fault that does not
 /// show in other events degrades its nodes or links.
-fn active_fault(id: Name, kind: Name, target: Name, timeouts: &RecoveryTimeouts) -> ActiveFault {
+fn active_fault(id: Name, kind: Name, target: FaultTarget, timeouts: &RecoveryTimeouts) -> ActiveFault {
     let fault = ActiveFault::new(kind, target);
     let effect = match fault.effect {
         FaultEffect::Reported => FaultEffect::Reported,

@@ -48,7 +48,10 @@ fn each_message_that_a_queue_has_taken_back_permits_one_receipt_beyond_the_prefe
 fn a_receipt_beyond_the_prefetch_count_is_reported_after_a_healed_fault() {
     let mut run = TestRun::with("", "", "prefetch = 2");
     let fault = Name::new("cut");
-    run.emit("world", K::FaultBegan { fault, kind: Name::new("isolate"), target: Name::new("broker-2") });
+    run.emit(
+        "world",
+        K::FaultBegan { fault, kind: Name::new("isolate"), target: trace::FaultTarget::node(Name::new("broker-2")) },
+    );
     for reachable in [false, true] {
         let detector = trace::Detector::NetTick;
         run.emit("broker-1", K::PeerStatusChanged { peer: Name::new("broker-2"), detector, reachable });

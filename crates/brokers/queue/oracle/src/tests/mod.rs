@@ -151,7 +151,14 @@ impl TestRun {
     }
 
     fn fault(&mut self, kind: &str, target: &str) -> &mut TestRun {
-        self.emit("world", K::FaultBegan { fault: Name::new(kind), kind: Name::new(kind), target: Name::new(target) })
+        self.emit(
+            "world",
+            K::FaultBegan {
+                fault: Name::new(kind),
+                kind: Name::new(kind),
+                target: trace::FaultTarget::parse(Name::new(kind), Name::new(target)),
+            },
+        )
     }
 
     fn crash(&mut self, node: &str) -> &mut TestRun {

@@ -26,7 +26,7 @@ fn a_delivery_with_a_changed_body_is_reported_in_its_queue() {
     judge.finish(&EndOfRun { now: run.now, last_event: last.id, ..EndOfRun::default() }, &mut findings);
     let [finding] = &findings[..] else { panic!("{findings:#?}") };
     assert_eq!(finding.signature, "preconditions/delivery/changed-body");
-    assert_eq!(finding.subject, judge::FindingSubject::Queue(queue));
+    assert_eq!(finding.subject, trace::Subject::Queue(queue));
 }
 
 #[test]

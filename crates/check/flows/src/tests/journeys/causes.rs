@@ -189,7 +189,13 @@ fn a_reader_of_changes_is_not_blamed_for_a_row_that_the_outbox_never_had() {
         let order = run.add("db", "change orders from db", Role::Input, "o-1");
         let last = if has_outbox_row { run.add("db", "change outbox from db", Role::Input, "o-1") } else { order };
         let (name, began) = (Name::new("reset-connections"), run.tick());
-        run.faults.push(FaultSpan { id: name, kind: name, target: Name::new("billing-0"), began, ended: None });
+        run.faults.push(FaultSpan {
+            id: name,
+            kind: name,
+            target: trace::FaultTarget::parse(name, Name::new("billing-0")),
+            began,
+            ended: None,
+        });
         run.ack(last);
         run.add("db", "change orders from db", Role::Input, "o-17");
         let usual = run.add("db", "change outbox from db", Role::Input, "o-17");

@@ -44,7 +44,13 @@ fn a_record_that_failed_three_times_was_skipped_even_if_the_process_ends_later()
 fn no_mistake_is_named_for_an_overtaken_record_whose_database_was_down() {
     let crash = |run: &mut Run| {
         let (name, began) = (Name::new("db"), run.tick());
-        run.faults.push(FaultSpan { id: name, kind: Name::new("crash"), target: name, began, ended: None });
+        run.faults.push(FaultSpan {
+            id: name,
+            kind: Name::new("crash"),
+            target: trace::FaultTarget::node(name),
+            began,
+            ended: None,
+        });
     };
     assert_eq!(overtaken(crash), "");
 }

@@ -402,7 +402,13 @@ fn a_process_that_outlives_a_fault_has_skipped_the_record_or_ignored_the_error()
         let mut run = Run { target: Target::Requests("charged".into(), vec![Name::new("bank")]), ..Run::new() };
         let (input, later) = (run.fetch("o-1"), run.fetch("o-17"));
         let (name, began) = (Name::new("reset-connections"), run.tick());
-        run.faults.push(FaultSpan { id: name, kind: name, target: Name::new(target), began, ended: None });
+        run.faults.push(FaultSpan {
+            id: name,
+            kind: name,
+            target: trace::FaultTarget::parse(name, Name::new(target)),
+            began,
+            ended: None,
+        });
         if !is_later_record_committed {
             run.ack(input);
         }

@@ -110,7 +110,11 @@ mod tests {
         };
         let points = vec![point(10, 0.5, 0.0), point(12, 0.5, 0.0), point(14, 1.0, 1.0)];
         let name = Name::new;
-        let kind = EventKind::FaultBegan { fault: name("cut"), kind: name("isolate"), target: name("broker-1") };
+        let kind = EventKind::FaultBegan {
+            fault: name("cut"),
+            kind: name("isolate"),
+            target: trace::FaultTarget::node(name("broker-1")),
+        };
         let events = [Event { id: EventId(5), at: 13 * second, node: name("world"), cause: EventId(0), kind }];
         let mut jumps = crate::screens::likelihood::jumps(&points);
         jumps.iter_mut().for_each(|jump| jump.find_events(&events));

@@ -22,10 +22,8 @@ pub(super) fn observe(
     let messages = |count: u64| counted(count, "message");
 
     let (effect, side, outcome) = if lost > 0 {
-        // A cause has the form "COUNT lost: REASON; ADVICE".
-        let causes = result.record.fates.iter().filter(|it| it.topic == *name).flat_map(|it| &it.causes);
-        let mut reasons = causes.filter_map(|cause| cause.split_once(" lost: ").or(cause.split_once(" dropped: ")));
-        let reason = reasons.next().and_then(|(_, reason)| reason.split(';').next());
+        let mut fates = result.record.fates.iter().filter(|it| it.topic == *name);
+        let reason = fates.find_map(|it| it.loss_reason.as_deref());
         let reason = if subject.is_erased { Some("no volume keeps the data of its nodes") } else { reason };
         let reason = reason.map(|reason| format!(": {}", reason.replace(name, label))).unwrap_or_default();
         let noun = if subject.clients.confirms { "confirmed message" } else { "message" };

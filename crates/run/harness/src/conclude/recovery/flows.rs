@@ -1,7 +1,7 @@
 //! Checks that fresh input has passed through a flow after the last fault, and that no output came later than `within`.
 
 use flows::{FlowResult, Passage, Timeline};
-use judge::{Finding, FindingSubject};
+use judge::Finding;
 use plan::Flow;
 
 use super::{Extension, FinalContext, Problem, SECOND, finding, is_allowed, seconds};
@@ -27,7 +27,10 @@ pub fn judge(context: &FinalContext<'_>, flow: &Flow, result: &mut FlowResult) -
     for problem in [unrecovered, check_delays(context, flow, timeline)].into_iter().flatten() {
         match problem {
             Problem::Violation(finding) => {
-                result.add_violation(Finding { subject: FindingSubject::Flow(flow.name()), ..finding });
+                result.add_violation(Finding {
+                    subject: trace::Subject::Flow(trace::Name::new(&flow.name())),
+                    ..finding
+                });
             }
             Problem::Vacuity(reason) => result.add_vacuity(reason),
         }

@@ -52,7 +52,7 @@ impl<'a> FinalContext<'a> {
             plan.lasting_programs().into_iter().flat_map(|program| plan.group(&program.service).unwrap_or_default());
         let nodes: Vec<_> = nodes.map(|node| trace::Name::new(&node)).collect();
         let mut lasting = state.faults.values().filter(|fault| fault.ended.is_none());
-        let on_program = lasting.find(|fault| nodes.iter().any(|node| fault.scope.contains(*node)));
+        let on_program = lasting.find(|fault| nodes.iter().any(|node| fault.target.contains(*node)));
         let on_program = on_program.map(|fault| format!("the fault {} {} stays", fault.kind, fault.target));
         let obstacle = exemption.map(str::to_owned).or(on_program).filter(|_| plan.phases.core != Core::All);
         FinalContext { plan, period: fault_period(view), end: Stamp { event: state.last, at: state.at }, obstacle }

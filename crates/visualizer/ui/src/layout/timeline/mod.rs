@@ -12,7 +12,7 @@ mod tests;
 
 use std::ops::Range;
 
-use trace::{Name, Phase, StopReason};
+use trace::{FaultTarget, Name, Phase, StopReason};
 
 use super::View;
 use super::spans::free_row;
@@ -74,7 +74,7 @@ pub struct FaultBar {
     /// The fault's kind as written in a scenario.
     pub kind: Name,
     /// The fault's target, such as `broker-1 <-> broker-2`.
-    pub target: Name,
+    pub target: FaultTarget,
     /// The index of the event that began the fault.
     pub index: usize,
     /// Left edge, in points.

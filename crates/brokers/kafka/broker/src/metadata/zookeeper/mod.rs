@@ -3,11 +3,10 @@
 //! [`shared`] is the state that these modules share, and [`znodes`] defines paths and contents. [`session`] registers
 //! the broker. [`controller`] elects leaders and sends control requests, which [`control`] handles on each broker.
 //! [`isr`] stores leaders' ISR changes. [`topics`], [`settings`], [`quotas`] and [`producer_ids`] serve the client
-//! APIs. [`startup`] reads the stored settings, and [`notifications`] applies later changes once [`config_watch`]
-//! has started. [`shutdown`] runs the controlled shutdown, and [`directories`] reports failed log directories.
+//! APIs. [`startup`] reads the stored settings, and [`notifications`] applies later changes.
+//! [`shutdown`] runs the controlled shutdown, and [`directories`] reports failed log directories.
 
 mod alter_partition;
-pub mod config_watch;
 pub mod control;
 pub mod controller;
 pub mod directories;

@@ -42,7 +42,6 @@ impl Changed<'_> {
 /// Applies new notifications and deletes expired ones. `triggers` has an event for each new session and each time that
 /// the watch fires, since both remove the watch.
 pub(super) async fn run_config_listener(zookeeper: &ZooKeeper, mut triggers: UnboundedReceiver<EventId>) {
-    zookeeper.config_watch.await_start().await;
     let client = &zookeeper.client;
     // The creation time of each applied notification, by its path.
     let mut applied: BTreeMap<String, i64> = BTreeMap::new();

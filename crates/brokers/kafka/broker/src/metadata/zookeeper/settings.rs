@@ -86,7 +86,6 @@ pub(super) async fn write(
         data: ConfigChange { version: 2, entity_path }.encode(),
         mode: CreateMode::PersistentSequential,
     };
-    zookeeper.config_watch.start();
     let written = zookeeper.client.multi(cause, vec![store, notify]).await.map_err(|error| match error {
         ZkError::Multi { index: 0, error } => ZkError::Refused(error),
         other => other,

@@ -10,7 +10,6 @@ use tokio::sync::mpsc;
 use trace::EventId;
 use zookeeper::{Client, Reply, ZkError};
 
-use super::config_watch::ConfigWatch;
 use super::control::fence::ControlFence;
 use super::controller::event::ControllerEvent;
 use super::znodes::{self, Content, TopicConfig};
@@ -25,7 +24,6 @@ pub struct ZooKeeper {
     pub applier: Rc<MetadataApplier>,
     /// The client, with the broker's session.
     pub client: Client,
-    pub config_watch: ConfigWatch,
     /// Rejects stale control requests.
     pub fence: RefCell<ControlFence>,
     /// The broker's epoch, -1 before the first registration.
@@ -43,7 +41,6 @@ impl ZooKeeper {
     /// Also returns the receiver of the controller's event queue.
     pub fn new(
         client: Client,
-        config_watch: ConfigWatch,
         applier: Rc<MetadataApplier>,
     ) -> (Rc<ZooKeeper>, mpsc::UnboundedReceiver<ControllerEvent>) {
         let (events, queue) = mpsc::unbounded_channel();
@@ -52,7 +49,6 @@ impl ZooKeeper {
             view: applier.view.clone(),
             applier,
             client,
-            config_watch,
             fence: RefCell::default(),
             broker_epoch: Cell::new(-1),
             has_registered: Notify::new(),

@@ -32,9 +32,7 @@ impl ZooKeeper {
                 reload(self, Changed::Settings(owner), cause).await;
             }
         }
-        if self.config_watch.is_started() {
-            reload(self, Changed::Quotas, cause).await;
-        }
+        reload(self, Changed::Quotas, cause).await;
         let topics = self.retry_until_connected(|| self.client.get_children(cause, znodes::TOPIC_CONFIGS, false)).await;
         for topic in topics.map_or(Vec::new(), |reply| reply.value.0) {
             self.load_topic_settings(&topic, cause).await;

@@ -36,7 +36,7 @@ pub(crate) mod stuck;
 use judge::{Context, Findings, LivenessExemption, Traffic, ViolationDraft};
 use plan::{FaultType, OracleId};
 use sorted::{Map, Set};
-use trace::{BrokerList, Event, EventId, EventKind, FaultTarget, Name, Partition, Phase, StopReason};
+use trace::{BrokerList, Event, EventId, EventKind, Name, Partition, Phase, StopReason};
 
 use self::obstacles::Obstacles;
 use self::stale_metadata::MetadataSources;
@@ -145,7 +145,7 @@ impl Liveness {
         if let EventKind::FaultBegan { kind, target, .. } = event.kind
             && FaultType::parse(kind.as_str()) == Some(FaultType::RemoveBroker)
         {
-            self.removed.extend(FaultTarget::parse(kind, target).nodes());
+            self.removed.extend(target.nodes());
         }
         match event.kind {
             EventKind::ControllerElected { .. } => self.controller = Some(event.node),

@@ -9,7 +9,7 @@
 use judge::{Findings, ViolationDraft};
 use plan::FaultType;
 use sorted::Map;
-use trace::{Event, EventId, EventKind, FaultTarget, Name, ZabRole};
+use trace::{Event, EventId, EventKind, Name, ZabRole};
 
 #[derive(Default)]
 pub(super) struct Flushes {
@@ -30,7 +30,7 @@ impl Flushes {
             EventKind::FaultBegan { kind, target, .. }
                 if FaultType::parse(kind.as_str()).is_some_and(FaultType::destroys_data) =>
             {
-                FaultTarget::parse(kind, target).nodes().for_each(|node| _ = self.latest.remove(&node));
+                target.nodes().for_each(|node| _ = self.latest.remove(&node));
             }
             EventKind::ZabRecovered { zxid } => {
                 let Some((flushed, evidence)) = self.latest.remove(&event.node) else { return };

@@ -71,7 +71,7 @@ impl Decisions {
             EventKind::FaultBegan { kind, target, .. }
                 if FaultType::parse(kind.as_str()) == Some(FaultType::SetConfig) =>
             {
-                if let trace::FaultTarget::Topic { name, .. } = trace::FaultTarget::parse(kind, target) {
+                if let trace::FaultTarget::Topic { name, .. } = target {
                     self.reconfigured.insert(name);
                 }
             }

@@ -17,7 +17,7 @@ mod voters;
 
 use judge::{Findings, ViolationDraft};
 use plan::FaultType;
-use trace::{EventKind, FaultTarget, broker_id};
+use trace::{EventKind, broker_id};
 
 use self::decisions::Decisions;
 use self::log::MetadataLogs;
@@ -42,7 +42,7 @@ impl Oracle for Quorum {
             EventKind::FaultBegan { kind, target, .. }
                 if FaultType::parse(kind.as_str()) == Some(FaultType::ReplaceDisk) =>
             {
-                for node in FaultTarget::parse(*kind, *target).nodes() {
+                for node in target.nodes() {
                     self.logs.forget(node, broker_id(node).is_none() || ctx.context.combined.contains(&node));
                     self.voters.forget(node);
                     self.registrations.forget(node, event.id);

@@ -88,7 +88,7 @@ impl Voters {
             EventKind::FaultBegan { fault, kind, target } => {
                 self.last_fault_change_at = event.at;
                 if FaultType::parse(kind.as_str()).is_some_and(delays_timers_or_frames) {
-                    self.delaying_faults.insert(*fault, FaultTarget::parse(*kind, *target));
+                    self.delaying_faults.insert(*fault, *target);
                 }
             }
             EventKind::FaultEnded { fault } => {

@@ -101,7 +101,11 @@ mod tests {
                 5,
                 4,
                 "world",
-                EventKind::FaultBegan { fault: name("<b>"), kind: name("crash"), target: name("broker-1") },
+                EventKind::FaultBegan {
+                    fault: name("<b>"),
+                    kind: name("crash"),
+                    target: trace::FaultTarget::node(name("broker-1")),
+                },
             ),
             event(6, 4, "broker-1", EventKind::NodeStopped { reason: StopReason::Crash }),
             event(7, 6, "broker-2", decided(2, 1, &[2, 3])),

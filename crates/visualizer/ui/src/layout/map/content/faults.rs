@@ -73,7 +73,7 @@ impl Faults {
             let select = |is_listed: &dyn Fn(Name) -> bool| -> Vec<Name> {
                 nodes.iter().copied().filter(|it| is_listed(*it)).collect()
             };
-            let (targets, arrow, mut peers) = match fault.scope {
+            let (targets, arrow, mut peers) = match fault.target {
                 FaultTarget::Links { from, arrow, to } => {
                     (select(&|it| from.contains(it)), Some(arrow), select(&|it| to.contains(it)))
                 }
