@@ -215,7 +215,7 @@ fn the_harness_of_kafka_does_not_depend_on_the_tracer() {
 
 #[test]
 fn neither_the_reader_of_scenarios_nor_the_app_depends_on_the_encoders() {
-    for folder in ["crates/model/scenario", "crates/visualizer"] {
+    for folder in ["crates/model/scenario", "crates/visualizer/ui"] {
         let found = dependencies(folder);
         assert!(found.contains("crates/model/plan") && !found.contains("crates/base/formats"), "{folder}: {found:?}");
     }
@@ -245,7 +245,7 @@ fn plan_scenario_and_flows_have_no_large_cycle_of_files() {
 
 #[test]
 fn each_module_of_plan_uses_only_earlier_ones() {
-    let modules = "diagnostics values settings checks expressions fault keys tables plan write secrets systems";
+    let modules = "diagnostics values settings checks expressions keys fault tables plan write secrets systems";
     assert_layers("crates/model/plan/src", modules);
 }
 

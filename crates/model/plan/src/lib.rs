@@ -29,6 +29,7 @@ pub use expressions::function::{Argument, Function, Unit};
 pub use expressions::selector::{ClusterView, Draw, Selector};
 pub use expressions::selector_form::SelectorForm;
 pub use expressions::vocabulary::NameKind;
+pub use fault::step::AtStep;
 pub use fault::{
     Direction, FAULTS, Fault, FaultForm, FaultGroup, FaultKind, FaultType, Keep, Parameter, Takes, Trigger, Until,
     fault_form,
@@ -93,7 +94,6 @@ pub use tables::secret::Secret;
 pub use tables::security::User;
 pub use tables::server::{Query, Server, ServerInit, ServerPreset, ServerReady};
 pub use tables::service::Service;
-pub use tables::step::AtStep;
 pub use tables::stub::{Stub, StubPreset, StubRoute};
 pub use values::limits;
 pub use values::quantity::{Bandwidth, Distribution, Duration, Latency, Range, Rate, Ratio, Size};

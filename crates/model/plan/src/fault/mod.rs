@@ -4,6 +4,7 @@
 mod declare;
 mod form;
 mod kinds;
+pub mod step;
 mod value;
 
 use std::fmt;

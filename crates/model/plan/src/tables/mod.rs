@@ -30,6 +30,5 @@ pub mod secret;
 pub mod security;
 pub mod server;
 pub mod service;
-pub mod step;
 pub mod stub;
 pub mod variant;

@@ -1,9 +1,9 @@
 //! Writes `[[fault]]`, `[[reseed]]` and `[[note]]`.
 
-use crate::fault::ParameterValue;
+use crate::fault::{ParameterValue, step};
 use crate::keys::{ToToml, Writer};
 use crate::tables::fault::{keys, trigger};
-use crate::tables::{note, reseed, step};
+use crate::tables::{note, reseed};
 use crate::values::toml::{quoted, string_array, text};
 use crate::{AtStep, Fault, Plan, Selector, Trigger};
 

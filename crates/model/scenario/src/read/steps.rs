@@ -1,8 +1,8 @@
 //! Reads the `step` of a fault.
 
 use plan::diagnostic::unknown;
+use plan::fault::step::keys;
 use plan::tables::fault;
-use plan::tables::step::keys;
 use plan::{AtStep, FaultKind, FaultType, Problem, Selector};
 
 use super::reader::Reader;
