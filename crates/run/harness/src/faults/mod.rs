@@ -147,7 +147,7 @@ impl Injector {
                 Trigger::At(after) if let Some(step) = &fault.step => {
                     // The names of steps have no secrets.
                     let name = self.run.plan.masker().hide_in_name(&step.name).unwrap_or_else(|| step.name.clone());
-                    let step = plan::AtStep::new(step.service.clone(), name, step.is_before, step.nth);
+                    let step = plan::AtStep { name, ..step.clone() };
                     self.run.state.steps.triggers.arm(fault_index, &step, began + after.nanos());
                 }
                 Trigger::At(after) => timed.push((began + after.nanos(), fault_index)),
@@ -248,7 +248,16 @@ impl Injector {
 
     /// The effect of each fault, in plan order.
     pub fn effects(&self) -> Vec<Effect> {
-        self.effects.borrow().clone()
+        let mut effects = self.effects.borrow().clone();
+        // A fault outside the live core lasts through settle, and may hit only then.
+        for index in self.permanent.borrow().iter().copied() {
+            if let Some(active) = self.active.borrow().get(&index)
+                && effects[index] != Effect::Hit
+            {
+                effects[index] = self.effect(self.fault(index), active);
+            }
+        }
+        effects
     }
 
     fn resolve(&self, fault: &Fault, selector: &Selector, from: &[String]) -> Vec<String> {
