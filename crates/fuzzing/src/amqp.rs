@@ -29,11 +29,11 @@ fn take(buffer: &mut BytesMut) -> Option<Frame> {
 /// One frame for each method and one with all properties, with their file names.
 pub fn seeds() -> Vec<(String, Bytes)> {
     let methods = include_str!("../../brokers/amqp/tests/data/methods.txt").lines();
-    let seed = |line: &str| {
+    let seed = |(index, line): (usize, &str)| {
         let hex = line.split(' ').next().unwrap_or_default();
         let byte = |start| u8::from_str_radix(&hex[start..start + 2], 16).expect("a sample is not hexadecimal");
         let frame: Bytes = (0..hex.len()).step_by(2).map(byte).collect();
-        (frame_label(&frame).to_owned(), frame)
+        (format!("{index:03}-{}", frame_label(&frame)), frame)
     };
-    methods.chain(include_str!("../../brokers/amqp/tests/data/properties.txt").lines()).map(seed).collect()
+    methods.chain(include_str!("../../brokers/amqp/tests/data/properties.txt").lines()).enumerate().map(seed).collect()
 }
