@@ -95,9 +95,12 @@ def test_a_correct_program_passes() -> None:
 
 
 @runs_programs
-def test_a_program_that_no_flow_checks_passes_with_a_warning() -> None:
-    with pytest.warns(UserWarning, match="flow"):
-        sweep(BILLING, seeds=range(1, 2), variant="fixed", overrides={**with_this_python("billing_fixed.py"), "expect.flows": "[]"})
+def test_a_program_that_no_flow_checks_fails_unless_that_is_allowed() -> None:
+    overrides = {**with_this_python("billing_fixed.py"), "expect.flows": "[]"}
+    with pytest.raises(ScenarioFailed, match="no flow or query covers its work"):
+        sweep(BILLING, seeds=range(1, 2), variant="fixed", overrides=overrides)
+    with pytest.warns(UserWarning, match="no flow or query covers its work"):
+        sweep(BILLING, seeds=range(1, 2), variant="fixed", overrides=overrides, allow_incomplete=True)
 
 
 @runs_programs
