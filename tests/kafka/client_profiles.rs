@@ -52,7 +52,9 @@ fn javas_producer_continues_after_a_lost_sequence() {
 #[test]
 #[ignore = "slow"]
 fn slow_records_within_the_poll_interval_cause_no_redelivery_with_librdkafka() {
-    let set = ["consumer.mail-service.client='librdkafka'", "expect.violation=[]"];
+    // librdkafka refuses a session timeout above the poll interval.
+    let session = "consumer.mail-service.config.session.timeout.ms='10s'";
+    let set = ["consumer.mail-service.client='librdkafka'", session, "expect.violation=[]"];
     let outcome = outcome("scenarios/hazards/slow-poll.toml", &set);
     assert_eq!(outcome.record.verdict, Verdict::Pass, "{}", outcome.record.reason);
 }

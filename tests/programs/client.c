@@ -133,7 +133,8 @@ static void keep_alive(int fd) {
 int main(int count, char **words) {
     if (!strcmp(words[1], "spin"))
         for (volatile int turns = 0;; turns ^= 1) {}
-    while (!strcmp(words[1], "block")) check(flock(open("/proc/self/fd", O_RDONLY), LOCK_EX));
+    if (!strcmp(words[1], "block")) check(dup2(syscall(SYS_memfd_create, "lock", 0), 9));
+    while (!strcmp(words[1], "block")) check(flock(open("/proc/self/fd/9", O_RDONLY), LOCK_EX));
     if (!strcmp(words[1], "forbid")) forbid_ptrace(), check(execv(words[2], words + 2));
     if (!strcmp(words[1], "map"))
         return *(char *)mmap(0, 1, PROT_WRITE, MAP_SHARED, check(open(words[2], O_RDWR)), 0) = 'N', 0;

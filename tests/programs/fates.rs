@@ -57,7 +57,7 @@ fn an_allowed_waiting_input_does_not_excuse_a_reader_of_another_queue_that_has_s
     let run_with = |name: &str, mail: &str| {
         let reader = format!("[ \"$1\" ] && consume invoices '{mail}'\nconsume orders");
         let script = service("send later; retry 3000").replace("consume orders", &reader);
-        run(name, &script, &format!("{scenario}expect.allow = ['flow/waiting']"))
+        run(name, &script, &format!("{scenario}expect.allow = ['flow/waiting']\nexpect.unchecked_services = ['mail']"))
     };
     run_with("fate-waiting-allowed", "true").assert_ends(0, &["1 waiting as `allow` permits"]);
     run_with("fate-waiting-beside-harm", "sleep 100000").assert_ends(1, &["invoices"]);

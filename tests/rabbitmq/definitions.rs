@@ -44,14 +44,17 @@ fn a_run_accounts_for_what_policies_remove_in_any_encoding_and_shows_no_hash() {
         &result,
         &["length limit (x-max-length=2)", "delivery limit (x-delivery-limit=1)", "(x-message-ttl=300)"],
     );
-    std::fs::remove_file(folder.0.join("definitions.json")).unwrap();
     assert!(output("replay run").contains("same fingerprint"));
+    // The stored plan has the policies, and refers to the file for the hashes.
+    std::fs::remove_file(folder.0.join("definitions.json")).unwrap();
+    let missing = printed(&assert_exit(&folder.0, &["replay", "run"], 2));
+    assert_contains(&missing, &["the secret DEFINITIONS_TEXT is missing", "definitions.json"]);
     let export: serde_json::Value = serde_json::from_str(&export()).unwrap();
     let hash = export["users"][1]["password_hash"].as_str().unwrap();
     let trace = trace::TraceReader::new(std::fs::File::open(folder.0.join("run/trace.jsonl.zst")).unwrap()).unwrap();
     output("report run");
     assert!(!folder.read("run/report.html").contains(hash));
-    assert!(plain.contains(hash) && !result.contains(hash) && !trace.header().plan.contains(hash));
+    assert!(!plain.contains(hash) && !result.contains(hash) && !trace.header().plan.contains(hash));
 }
 
 #[test]

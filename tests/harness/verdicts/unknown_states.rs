@@ -38,7 +38,8 @@ fn blocked_proves_nothing_about_a_publisher_without_confirms() {
 #[ignore = "slow"]
 fn blocked_proves_nothing_about_a_producer_with_acks_0_unless_another_comparison_can_fail() {
     let run = |never: &str| {
-        outcome("failing-record-never-sent", &format!("expect.never = ['{never}']"), &["producer.shop.config.acks=0"])
+        let set = ["producer.shop.config.acks=0", "consumer.mailer.fails=[]"];
+        outcome("failing-record-never-sent", &format!("expect.never = ['{never}']"), &set)
     };
     assert_verdict(&run("blocked(mail) > 3s"), Fail, &["proved nothing", "acks=0"]);
     assert_verdict(&run("blocked(mail) > 3s or leaderless(mail) > 3s"), Pass, &[]);
