@@ -8,7 +8,7 @@ use deployment::application::{Application, EntryKind, Machine, MissingCommand, S
 use deployment::{Input, Options};
 use learn::samples::Sample;
 use plan::Problem;
-use plan::secrets::Document;
+use plan::secrets::{Document, Masker};
 use runner::Status;
 use runner::error::CliError;
 use scenario::ProgramTemplate;
@@ -61,21 +61,21 @@ pub(super) fn new_from(arguments: &New, path: &Path, sample: Option<&Sample>) ->
     }
     let text = learn::add_runtime_options(&text, ProgramTemplate::with_runtime_options).map_err(CliError::input)?;
     let text = super::new::with_stubs(arguments, &text)?;
-    write_configs(&application, &text)?;
-    application.warnings().iter().for_each(|warning| errln!("warning: {warning}"));
+    let masker = Document::new(text.clone(), &[]).into_masker();
+    write_configs(&application, &text, &masker)?;
+    application.warnings().iter().for_each(|warning| errln!("warning: {}", masker.hide(warning.to_string())));
     if arguments.learn {
-        print_parts(&application)?;
+        print_parts(&application, &masker)?;
         return super::new_learn::complete(arguments, path, Some(&text), sample);
     }
     super::new::create_scenario(arguments, path, &text)?;
-    print_summary(&application, path)?;
+    print_summary(&application, path, &masker)?;
     Ok(Status::Good)
 }
 
 /// Writes the configs whose text is in the compose file, and names those with a secret, which the user must write.
-fn write_configs(application: &Application, scenario: &str) -> Result<(), CliError> {
+fn write_configs(application: &Application, scenario: &str, masker: &Masker) -> Result<(), CliError> {
     let is_used = |file: &Path| file.file_name().is_some_and(|name| scenario.contains(&*name.to_string_lossy()));
-    let masker = Document::new(scenario.to_owned(), &[]).into_masker();
     for (file, content) in application.files().iter().filter(|(file, _)| is_used(file)) {
         if fs::read_to_string(file).ok().as_ref() == Some(content) {
             continue;
@@ -170,19 +170,20 @@ fn check_complete(missing: &[MissingCommand]) -> Result<(), CliError> {
 }
 
 /// Says what became of each service.
-fn print_parts(application: &Application) -> io::Result<()> {
+fn print_parts(application: &Application, masker: &Masker) -> io::Result<()> {
     let (mut out, summary) = (io::stdout().lock(), application.summary());
     let width = summary.iter().map(|(service, _)| service.len()).max().unwrap_or(0);
     for (service, part) in summary {
-        writeln!(out, "{}", state::printable(&format!("  {service:width$}  {}", part.replace('\n', " "))))?;
+        let part = masker.hide(part).replace('\n', " ");
+        writeln!(out, "{}", state::printable(&format!("  {service:width$}  {part}")))?;
     }
     Ok(())
 }
 
-fn print_summary(application: &Application, path: &Path) -> io::Result<()> {
+fn print_summary(application: &Application, path: &Path, masker: &Masker) -> io::Result<()> {
     let (mut out, path) = (io::stdout().lock(), path.display());
     writeln!(out, "wrote {path}")?;
-    print_parts(application)?;
+    print_parts(application, masker)?;
     writeln!(out, "note:  the file has the value of each variable that does not look secret")?;
     match application.has_services() {
         true if !application.has_host_services() => writeln!(out, "next:  complete the parts marked \"to fill in\"")?,
