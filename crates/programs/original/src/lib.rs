@@ -86,8 +86,7 @@ pub fn prepare(plan: &Plan, train: Train<'_>) -> Result<Option<Prepared>, String
     }
     let (new, releases) = product.prepare(plan, &folders, train)?;
     let adapt::Adapted { plan, oracles, unchecked, marks } = adapt::remove_unobservable_checks(plan, product);
-    let mut record = OriginalRecord::default();
-    record.releases = releases;
+    let mut record = OriginalRecord { releases, ..OriginalRecord::default() };
     let conditions = unchecked.iter().map(|(check, _)| check.clone()).filter(|check| !oracles.contains(check));
     record.unchecked = conditions.chain(oracles.clone()).chain(marks).collect();
     Ok(Some(Prepared { plan, new, record, unchecked }))

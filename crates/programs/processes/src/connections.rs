@@ -225,11 +225,12 @@ impl Connections {
         }
         for (id, options) in &report.timeouts {
             if let Some(Socket { state: State::Open(open), .. }) = self.sockets.get(id) {
-                let mut timeouts = TcpTimeouts::default();
-                timeouts.keepalive_idle = options.keepalive_idle;
-                timeouts.keepalive_interval = options.keepalive_interval;
-                timeouts.keepalive_probes = options.keepalive_probes;
-                timeouts.user_timeout = options.user_timeout;
+                let timeouts = TcpTimeouts {
+                    keepalive_idle: options.keepalive_idle,
+                    keepalive_interval: options.keepalive_interval,
+                    keepalive_probes: options.keepalive_probes,
+                    user_timeout: options.user_timeout,
+                };
                 open.connection.sender.set_timeouts(timeouts);
                 if options.user_timeout.is_none() && !open.has_broker {
                     open.connection.sender.set_user_timeout(LINUX_USER_TIMEOUT);

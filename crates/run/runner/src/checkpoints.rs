@@ -212,9 +212,7 @@ mod tests {
     use super::*;
 
     fn replayed(count: u64) -> CacheUsage {
-        let mut usage = CacheUsage::default();
-        usage.replayed = count;
-        usage
+        CacheUsage { replayed: count, ..CacheUsage::default() }
     }
 
     #[test]

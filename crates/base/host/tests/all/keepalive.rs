@@ -11,10 +11,12 @@ use crate::support::*;
 
 /// The first probe after 5 s, and then 3 in all, 2 s apart.
 fn keepalive() -> TcpTimeouts {
-    let mut timeouts = TcpTimeouts::default();
-    timeouts.keepalive_idle = Some(Duration::from_secs(5));
-    (timeouts.keepalive_interval, timeouts.keepalive_probes) = (Duration::from_secs(2), 3);
-    timeouts
+    TcpTimeouts {
+        keepalive_idle: Some(Duration::from_secs(5)),
+        keepalive_interval: Duration::from_secs(2),
+        keepalive_probes: 3,
+        ..TcpTimeouts::default()
+    }
 }
 
 /// A client sends a request at `request_at` seconds and keeps reading, and `disturb` runs at 2 s. Returns the second at which
@@ -87,8 +89,7 @@ fn a_load_balancer_drops_an_idle_connection_in_silence_unless_probes_keep_it_bus
     let drop_idle = |world: &World| {
         world.drop_idle(fault(world), &[link("client", "server"), link("server", "client")], 10 * SECOND);
     };
-    let mut timeouts = TcpTimeouts::default();
-    timeouts.user_timeout = Some(Duration::from_secs(20));
+    let timeouts = TcpTimeouts { user_timeout: Some(Duration::from_secs(20)), ..TcpTimeouts::default() };
     assert_eq!(end_of(timeouts, 5, drop_idle), None, "the client notices nothing until it sends");
     assert!(matches!(end_of(timeouts, 30, drop_idle), Some((50.., CloseReason::TimedOut))));
     assert_eq!(end_of(keepalive(), 30, drop_idle), None);

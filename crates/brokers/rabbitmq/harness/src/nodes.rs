@@ -53,9 +53,11 @@ fn config(plan: &Plan, id: u32) -> Result<Config, ConfigError> {
 }
 
 fn start_options(plan: &Plan, config: &Config) -> Result<StartOptions, String> {
-    let mut options = StartOptions::default();
-    options.management_port = Some(MANAGEMENT_PORT);
-    options.advertised = plan.machines().tls.then_some(Ports::new(5671, 15671, true));
+    let mut options = StartOptions {
+        management_port: Some(MANAGEMENT_PORT),
+        advertised: plan.machines().tls.then_some(Ports::new(5671, 15671, true)),
+        ..StartOptions::default()
+    };
     if !plan.users.is_empty() {
         let users = plan.users.iter().map(|user| User::administrator(&user.name, &user.password)).collect();
         let given: Vec<&str> = plan.machines().config.given().map(|(key, _)| key).collect();

@@ -113,11 +113,7 @@ impl Proof {
     }
 
     pub fn into_mistake(self, context: Context<'_>) -> Mistake {
-        let mut mistake = Mistake::default();
-        mistake.slug = self.kind.slug().to_owned();
-        mistake.remedy = self.kind.remedy(context);
-        mistake.text = self.text;
-        mistake
+        Mistake { slug: self.kind.slug().to_owned(), remedy: self.kind.remedy(context), text: self.text }
     }
 }
 

@@ -129,13 +129,15 @@ fn insert_row(rows: &mut Vec<Aligned<'_>>, stamp: Stamp, kind: Kind, label: Stri
 /// Makes one row of several similar ones.
 fn fold(run: &Evidence<'_>, similar: &[Aligned<'_>], marks: &[Mark]) -> DifferenceRow {
     let first = &similar[0];
-    let mut row = DifferenceRow::default();
-    row.kind = first.kind;
-    row.remark = first.remark.clone();
-    row.label = match similar.len() {
-        1 => first.label.clone(),
-        count if first.is_plain(marks) => format!("{count} steps as usual"),
-        count => format!("{}, {count} times", first.label),
+    let mut row = DifferenceRow {
+        kind: first.kind,
+        remark: first.remark.clone(),
+        label: match similar.len() {
+            1 => first.label.clone(),
+            count if first.is_plain(marks) => format!("{count} steps as usual"),
+            count => format!("{}, {count} times", first.label),
+        },
+        ..DifferenceRow::default()
     };
     let is_marked = |mark: &Mark| similar.iter().any(|row| row.hop.is_some_and(|hop| hop.index == mark.position.0));
     row.mark = marks.iter().position(|mark| mark.action != Action::Wait && is_marked(mark));
@@ -179,7 +181,5 @@ fn keep_around_decisive(mut rows: Vec<DifferenceRow>) -> Vec<DifferenceRow> {
 }
 
 fn gap(count: usize) -> DifferenceRow {
-    let mut row = DifferenceRow::default();
-    row.label = format!("... {count} more rows");
-    row
+    DifferenceRow { label: format!("... {count} more rows"), ..DifferenceRow::default() }
 }

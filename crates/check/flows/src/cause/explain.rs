@@ -121,10 +121,12 @@ fn named_cause(
     } else {
         step
     };
-    let mut cause = Cause::default();
-    cause.service = service.into();
-    cause.step = step.into();
-    cause.name = Cause::name_of(&[service, proof.map_or(anomaly.slug(), Proof::family), subject]);
+    let mut cause = Cause {
+        service: service.into(),
+        step: step.into(),
+        name: Cause::name_of(&[service, proof.map_or(anomaly.slug(), Proof::family), subject]),
+        ..Cause::default()
+    };
     if let Some(family) = proof.and_then(Proof::explained_by) {
         cause.explained_by = Some(Cause::name_of(&[service, family, input_step]));
     }

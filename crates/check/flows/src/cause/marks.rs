@@ -74,11 +74,13 @@ fn finishes_input(hop: &Hop<'_>) -> bool {
 
 fn mark(diagnosis: &Diagnosis<'_>, hop: &Hop<'_>, result: &str) -> Mark {
     let is_with_broker = diagnosis.run.is_with_broker(hop);
-    let mut mark = Mark::default();
-    mark.service = hop.service().into();
-    mark.step = hop.name().to_string();
-    mark.result = result.into();
-    mark.position = (hop.index, hop.logged.at);
+    let mut mark = Mark {
+        service: hop.service().into(),
+        step: hop.name().to_string(),
+        result: result.into(),
+        position: (hop.index, hop.logged.at),
+        ..Mark::default()
+    };
     let is_similar = |other: &Hop<'_>| {
         let has_same_kind = other.role() == hop.role() && diagnosis.run.is_with_broker(other) == is_with_broker;
         other.service() == hop.service() && has_same_kind && other.name() != hop.name()

@@ -21,9 +21,7 @@ pub fn journey(
     mistake: Option<Mistake>,
 ) -> Journey {
     let failed = &example.failed;
-    let mut journey = Journey::default();
-    journey.flow = flow;
-    journey.mistake = mistake;
+    let mut journey = Journey { flow, mistake, ..Journey::default() };
     journey.messages.push(rows::of_failure(run, comparison, failed, example.anomaly, proof));
     if let Some(succeeded) = &example.succeeded {
         journey.messages.push(rows::of_success(run, comparison, succeeded));

@@ -91,13 +91,14 @@ impl<'a> Rows<'a> {
     }
 
     fn add(&mut self, stamp: Stamp, position: usize, kind: Kind, (from, to): (&str, &str), text: &str) {
-        let mut row = JourneyRow::default();
-        row.at = stamp.at;
-        row.event = stamp.event;
-        row.kind = kind;
-        row.from = from.into();
-        row.to = to.into();
-        row.text = shorten(text);
+        let row = JourneyRow {
+            at: stamp.at,
+            event: stamp.event,
+            kind,
+            from: from.into(),
+            to: to.into(),
+            text: shorten(text),
+        };
         self.rows.push((position, row));
     }
 
@@ -275,10 +276,12 @@ impl<'a> Rows<'a> {
         let omitted = ROWS_AT_EACH_END..message.rows.len().saturating_sub(ROWS_AT_EACH_END);
         if omitted.len() > 1 {
             let first = &message.rows[omitted.start];
-            let mut gap = JourneyRow::default();
-            gap.at = first.at;
-            gap.event = first.event;
-            gap.text = format!("... {} more rows", omitted.len());
+            let gap = JourneyRow {
+                at: first.at,
+                event: first.event,
+                text: format!("... {} more rows", omitted.len()),
+                ..JourneyRow::default()
+            };
             message.rows.splice(omitted, [gap]);
         }
         message

@@ -88,12 +88,13 @@ fn harm(description: &Description<'_>, anomaly: Anomaly, cases: usize) -> FlowHa
             format!("{has} no output")
         }
     };
-    let mut harm = FlowHarm::default();
-    harm.count = cases as u64;
-    harm.total = total as u64;
-    harm.headline = format!("{cases} of {all} {predicate}");
-    harm.advice = advice(anomaly).map(str::to_owned);
-    harm
+    FlowHarm {
+        count: cases as u64,
+        total: total as u64,
+        headline: format!("{cases} of {all} {predicate}"),
+        advice: advice(anomaly).map(str::to_owned),
+        ..FlowHarm::default()
+    }
 }
 
 /// Lists several groups of inputs, as the end of a sentence.

@@ -9,9 +9,8 @@ use crate::matching::{Comparison, Group};
 
 /// Counts the fates, whatever the flow permits.
 pub fn count(flow: &Flow, comparison: &Comparison<'_>, cases: &[Case<'_>]) -> FlowRecord {
-    let mut record = FlowRecord::default();
-    record.flow = flow.name();
-    record.inputs = comparison.required_count() as u64;
+    let mut record =
+        FlowRecord { flow: flow.name(), inputs: comparison.required_count() as u64, ..FlowRecord::default() };
     for case in cases.iter().filter(|case| case.item.progress != Progress::Optional) {
         match case.anomaly.fate() {
             Some(Fate::Gone) => record.lost += 1,

@@ -25,10 +25,12 @@ pub fn judge(compared: &Compared, run: &Effects, with_case: &BTreeSet<usize>, al
     }
     let inputs = compared.inputs.len();
     let differing: BTreeSet<usize> = by_signature.values().flatten().map(|difference| difference.input).collect();
-    let mut record = FlowRecord::default();
-    record.flow = Reference::CHECK.to_owned();
-    record.inputs = inputs as u64;
-    record.differing = differing.len() as u64;
+    let record = FlowRecord {
+        flow: Reference::CHECK.to_owned(),
+        inputs: inputs as u64,
+        differing: differing.len() as u64,
+        ..FlowRecord::default()
+    };
     let mut result =
         FlowResult { name: record.flow.clone(), checks: record.inputs, record: Some(record), ..FlowResult::default() };
 

@@ -64,14 +64,14 @@ pub fn assess(arguments: &Assess) -> Result<Status, CliError> {
 }
 
 fn change_options(arguments: &Assess, gate: &Gate) -> ChangeOptions {
-    let mut options = ChangeOptions::default();
-    options.accepted = gate.accepted_ids();
-    options.patch = arguments.patch.is_some().then_some(if arguments.new_cluster {
-        PatchScope::NewCluster
-    } else {
-        PatchScope::RunningCluster
-    });
-    options
+    ChangeOptions {
+        accepted: gate.accepted_ids(),
+        patch: arguments.patch.is_some().then_some(if arguments.new_cluster {
+            PatchScope::NewCluster
+        } else {
+            PatchScope::RunningCluster
+        }),
+    }
 }
 
 fn check_outputs(arguments: &Assess) -> Result<(), CliError> {

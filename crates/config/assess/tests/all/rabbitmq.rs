@@ -15,8 +15,7 @@ fn assert_all_fixed(files: &[(&str, &str)]) -> Assessment {
     let input = |(path, text): &(&str, &str)| Input { path: path.into(), text: (*text).into(), is_from_folder: false };
     let (inputs, others, options) = (files.iter().map(input).collect::<Vec<_>>(), BTreeMap::new(), Options::default());
     let sources = Sources::new(&inputs, &others, &options);
-    let mut options = ChangeOptions::default();
-    options.patch = Some(PatchScope::NewCluster);
+    let options = ChangeOptions { patch: Some(PatchScope::NewCluster), ..ChangeOptions::default() };
     let deployment = sources.read().unwrap();
     let assessment = odradek_assess::assess_and_edit(&deployment, &sources, &options, &mut SerialRunner).unwrap();
     let patch = assessment.patch.as_ref().expect("there are fixes");

@@ -32,7 +32,7 @@ fn assert_settings(config: &Config, expected: &str) {
 
 /// Asserts that one warning contains `expected`, and that it points to a line.
 fn assert_warns(plan: &Plan, expected: &str) {
-    let warnings = odradek_scenario::warnings(&plan);
+    let warnings = odradek_scenario::warnings(plan);
     assert!(warnings.iter().any(|it| it.message.contains(expected) && it.line > 0), "{expected}: {warnings:?}");
 }
 

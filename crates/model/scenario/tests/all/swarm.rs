@@ -30,7 +30,7 @@ fn parse(text: &str, set: &[&str], variant: Option<&str>) -> Result<Scenario, St
 
 fn assert_valid(plan: &Plan) {
     assert_round_trips(plan);
-    let mut warnings = odradek_scenario::warnings(&plan);
+    let mut warnings = odradek_scenario::warnings(plan);
     // groups.toml gives two members one name on purpose.
     warnings.retain(|it| !it.message.contains("have the same group.instance.id"));
     assert_eq!(warnings, [], "{}", plan.to_toml());

@@ -28,13 +28,15 @@ pub(crate) fn summaries(rows: &[FateRow]) -> Vec<FateSummary> {
         let is_harm =
             |fate: Fate| fate.is_missed() && (fate != Fate::Unread || row.reader.as_str() != FateRow::NO_CONSUMER);
         for (fate, count) in row.counts.iter().filter(|(fate, _)| is_harm(**fate) || **fate == Fate::ProcessedAgain) {
-            let mut summary = FateSummary::default();
-            summary.reader = row.reader.to_string();
-            summary.place = row.topic.to_string();
-            summary.fate = fate.label().to_owned();
-            summary.is_missed = fate.is_missed();
-            summary.count = *count;
-            summary.total = row.acked;
+            let mut summary = FateSummary {
+                reader: row.reader.to_string(),
+                place: row.topic.to_string(),
+                fate: fate.label().to_owned(),
+                is_missed: fate.is_missed(),
+                count: *count,
+                total: row.acked,
+                ..FateSummary::default()
+            };
             let causes = row.causes.iter().filter(|cause| cause.fate == *fate);
             summary.cause = causes.max_by_key(|cause| cause.count).map(|cause| cause.why.clone());
             summaries.push(summary);

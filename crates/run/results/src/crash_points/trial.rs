@@ -103,9 +103,11 @@ impl Violation {
     }
 
     fn new(service: &str, signature: &str, summary: &str, number: Option<usize>, outcome: Outcome) -> Violation {
-        let mut cause = Cause::default();
-        cause.name = Cause::name_of(&Vec::from_iter([service].into_iter().chain(signature.split('/'))));
-        cause.service = service.to_owned();
+        let mut cause = Cause {
+            name: Cause::name_of(&Vec::from_iter([service].into_iter().chain(signature.split('/')))),
+            service: service.to_owned(),
+            ..Cause::default()
+        };
         cause.marks.extend((outcome == Outcome::Stuck && !service.is_empty()).then(|| Mark::of_wait(service)));
         Violation {
             signature: signature.into(),

@@ -109,12 +109,12 @@ impl LossCheck for KafkaLosses {
                     self.of(partition).on_leader(partition, leader_epoch, event, losses);
                 }
             }
-            EventKind::ProduceAcked { partition, base_offset: start, records, leader_epoch: epoch, acks } => {
-                if !is_of_former_topic(cluster, partition, epoch) {
-                    let range = EpochRange { epoch, start, end: start + i64::from(records) };
-                    let guarantee = if acks == -1 { "acked-all" } else { "acked-one" };
-                    self.of(partition).on_acked(partition, guarantee, range, event, losses);
-                }
+            EventKind::ProduceAcked { partition, base_offset: start, records, leader_epoch: epoch, acks }
+                if !is_of_former_topic(cluster, partition, epoch) =>
+            {
+                let range = EpochRange { epoch, start, end: start + i64::from(records) };
+                let guarantee = if acks == -1 { "acked-all" } else { "acked-one" };
+                self.of(partition).on_acked(partition, guarantee, range, event, losses);
             }
             _ => {}
         }

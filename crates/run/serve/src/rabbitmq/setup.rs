@@ -83,8 +83,7 @@ impl RabbitMqSetup {
             let reason = "must have 1 to 255 bytes".into();
             return Err(ServeError::Option { given: format!("--vhost `{name}`"), reason });
         }
-        let mut start_options = StartOptions::default();
-        start_options.trusted_peer = Some(probe::PEER);
+        let start_options = StartOptions { trusted_peer: Some(probe::PEER), ..StartOptions::default() };
         Ok(RabbitMqSetup {
             layout: assign_ports(options)?,
             separate_processes: options.separate_processes,

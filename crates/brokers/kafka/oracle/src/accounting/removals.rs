@@ -85,12 +85,10 @@ impl Removals {
             self.leaderships.insert((partition, event.node), event.id);
         }
         match &event.kind {
-            EventKind::FaultBegan { kind, target, .. }
+            EventKind::FaultBegan { kind, target: FaultTarget::Topic { name, .. }, .. }
                 if FaultType::parse(kind.as_str()) == Some(FaultType::DeleteTopic) =>
             {
-                if let FaultTarget::Topic { name, .. } = *target {
-                    self.delete_faults.insert(name, event.id);
-                }
+                self.delete_faults.insert(*name, event.id);
             }
             EventKind::ZnodeChanged { .. } | EventKind::TopicDeleted { .. } | EventKind::TopicIdDeleted { .. } => {
                 self.deletions.observe(event);

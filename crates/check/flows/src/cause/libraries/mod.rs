@@ -77,13 +77,13 @@ impl KnownBug {
     }
 
     fn with_version(&self, version: &str) -> LibraryBug {
-        let mut bug = LibraryBug::default();
-        bug.id = self.id.to_owned();
-        bug.library = format!("{} {version}", self.library.name);
-        bug.symptom = self.text.to_owned();
-        bug.workaround = self.workaround.to_owned();
-        bug.report = self.report.map(str::to_owned);
-        bug
+        LibraryBug {
+            id: self.id.to_owned(),
+            library: format!("{} {version}", self.library.name),
+            symptom: self.text.to_owned(),
+            workaround: self.workaround.to_owned(),
+            report: self.report.map(str::to_owned),
+        }
     }
 }
 

@@ -19,8 +19,8 @@ pub(super) fn cluster_keys(out: &mut Writer, plan: &Plan) {
     let mut file = Definitions::clone(&plan.definitions().content);
     file.policies.clear();
     file.operator_policies.clear();
-    let mut only_names = Definitions::default();
-    only_names.vhosts = file.vhosts.iter().map(|vhost| VirtualHostEntry::new(&vhost.name)).collect();
+    let vhosts = file.vhosts.iter().map(|vhost| VirtualHostEntry::new(&vhost.name)).collect();
+    let only_names = Definitions { vhosts, ..Definitions::default() };
     if file != only_names {
         out.literal(cluster::rabbitmq::DEFINITIONS, format!("{{ text = {} }}", text(&file.to_json().to_string())));
     } else if !file.vhosts.is_empty() {

@@ -68,12 +68,10 @@ impl Decisions {
     ) {
         match ctx.event.kind {
             EventKind::ControllerElected { epoch } => self.active_epoch = self.active_epoch.max(epoch),
-            EventKind::FaultBegan { kind, target, .. }
+            EventKind::FaultBegan { kind, target: trace::FaultTarget::Topic { name, .. }, .. }
                 if FaultType::parse(kind.as_str()) == Some(FaultType::SetConfig) =>
             {
-                if let trace::FaultTarget::Topic { name, .. } = target {
-                    self.reconfigured.insert(name);
-                }
+                self.reconfigured.insert(name);
             }
             EventKind::IsrProposed { partition, isr, partition_epoch, .. } => {
                 for member in isr.iter() {
