@@ -12,7 +12,7 @@ use crate::decoded::with_same_digits;
 
 const ANY: &str = "google.protobuf.Any";
 const FLOAT_VALUE: &str = "google.protobuf.FloatValue";
-/// The deepest nesting of messages. The library's own limit begins anew within each `Any`.
+/// The deepest nesting of messages. The library's own limit starts again within each `Any`.
 const MAX_DEPTH: usize = 100;
 
 pub(super) struct Converter<'a> {
