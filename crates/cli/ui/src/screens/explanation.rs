@@ -129,7 +129,7 @@ mod tests {
 
     #[test]
     fn long_sentences_and_many_steps_fit_the_limit_and_keep_the_failed_step() {
-        let step = |kind, text: &str| Step { kind, text: text.into(), remark: "at 1.000s".into(), code: None };
+        let step = |kind, text: &str| Step { kind, text: text.into(), remark: "at 1.000s".into(), ..Step::default() };
         let mut steps = vec![step(StepKind::Usual, "usual"); 9];
         steps.extend([step(StepKind::Failed, &"안".repeat(90)), step(StepKind::Fault, "fault: kill")]);
         let fix = Some(Fix { text: "word ".repeat(200), ..Fix::default() });

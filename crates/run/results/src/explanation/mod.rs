@@ -28,6 +28,9 @@ pub struct Explanation {
     pub count: Option<u64>,
     /// The number of all records or inputs.
     pub total: Option<u64>,
+    /// The harmed records or messages.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub affected: Vec<Affected>,
     /// A sentence or two. Empty if the run does not show the cause.
     pub cause: String,
     pub fix: Option<Fix>,
@@ -39,6 +42,16 @@ pub struct Explanation {
     /// The arguments of `odradek` that show more.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub command: String,
+}
+
+/// Harmed records of one partition, or messages of one queue.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Affected {
+    /// For example `orders/0`.
+    pub place: String,
+    /// The first and the last number of each range.
+    pub ranges: Vec<(u64, u64)>,
 }
 
 /// A change that prevents the harm.
@@ -68,6 +81,12 @@ pub struct Step {
     /// The user's code that makes the step.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub code: Option<Line>,
+    /// The time of the run, in nanoseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub at: Option<u64>,
+    /// The id of the event in the run's trace.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub event: Option<u64>,
 }
 
 /// The part that a step has in a failure, from the least important.

@@ -22,7 +22,7 @@ pub fn of_cause(cause: &Cause) -> Vec<Step> {
             let is_wait = mark.action == Action::Wait;
             let text = if is_wait { mark.service.clone() } else { format!("{}: {}", mark.service, mark.step) };
             let kind = if is_wait { StepKind::Failed } else { StepKind::Unusual };
-            steps.push(Step { kind, text, remark: mark.result.clone(), code: Some(code) });
+            steps.push(Step { kind, text, remark: mark.result.clone(), code: Some(code), ..Step::default() });
         }
     }
     steps
@@ -42,8 +42,9 @@ fn of_row(row: &DifferenceRow, mark: Option<&Mark>) -> Step {
             text: row.label.clone(),
             remark: mark.result.clone(),
             code: line_of(mark, kind),
+            ..Step::default()
         },
-        None => Step { kind, text: row.label.clone(), remark: remark.to_owned(), code: None },
+        None => Step { kind, text: row.label.clone(), remark: remark.to_owned(), ..Step::default() },
     }
 }
 
@@ -72,7 +73,8 @@ pub fn of_story(story: &Story, violation: &ViolationRecord) -> Vec<Step> {
         kind,
         text,
         remark: format!("at {}", format_time(lines[index].at)),
-        code: None,
+        at: Some(lines[index].at),
+        ..Step::default()
     };
     let mut steps = Vec::new();
     for index in chosen {
