@@ -26,7 +26,7 @@ mod table;
 pub use deployment::{Cluster, Deployment, FileSummary};
 pub use edit::Operations;
 pub use formats::compose::listed_files;
-pub use formats::{Syntax, syntax_of};
+pub use formats::{Syntax, charset_of, syntax_of};
 pub use input::{Files, Input, Options};
 pub use message::{Location, Message};
 pub use origin::{Edit, EditKind, EditSite, Origin, Sourced};

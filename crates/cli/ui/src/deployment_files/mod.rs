@@ -112,7 +112,7 @@ impl Collected {
             } else if path.is_file() {
                 match folder_file(&path) {
                     Ok(bytes) => {
-                        let text = Charset::of_file(&path).decode(&bytes).unwrap_or_else(|reason| {
+                        let text = charset_of(&path, &bytes).decode(&bytes).unwrap_or_else(|reason| {
                             self.undecoded.push((path.clone(), reason));
                             encoding::decode_lossy(&bytes).replace("\r\n", "\n")
                         });
@@ -169,15 +169,20 @@ pub fn input(path: &Path, text: String) -> Input {
 /// # Errors
 /// If the file cannot be read, or is not text.
 pub fn text(path: &Path) -> Result<String, CliError> {
-    text_in(path, Charset::of_file(path))
+    text_in(path, charset_of)
 }
 
-fn text_in(path: &Path, charset: Charset) -> Result<String, CliError> {
+/// The encoding in which a file's own program reads it.
+pub fn charset_of(path: &Path, bytes: &[u8]) -> Charset {
+    deployment::charset_of(path, bytes, &Disk)
+}
+
+fn text_in(path: &Path, charset: fn(&Path, &[u8]) -> Charset) -> Result<String, CliError> {
     let bytes = match path == Path::new("-") {
         true => input::standard_input().map_err(|error| CliError::file(&shown_path(path), "read", &error))?,
         false => input::bytes(path, TEXT_LIMIT)?,
     };
-    charset.decode(&bytes).map_err(|reason| CliError::invalid(&shown_path(path), reason))
+    charset(path, &bytes).decode(&bytes).map_err(|reason| CliError::invalid(&shown_path(path), reason))
 }
 
 /// As [`read`], for files that were already read.
@@ -201,15 +206,15 @@ pub struct Disk;
 
 impl Files for Disk {
     fn read(&self, path: &Path) -> Result<Option<String>, String> {
-        referenced_text(path, Charset::of_file(path))
+        referenced_text(path, charset_of)
     }
 
     fn read_utf_8(&self, path: &Path) -> Result<Option<String>, String> {
-        referenced_text(path, Charset::Utf8)
+        referenced_text(path, |_, _| Charset::Utf8)
     }
 }
 
-fn referenced_text(path: &Path, charset: Charset) -> Result<Option<String>, String> {
+fn referenced_text(path: &Path, charset: fn(&Path, &[u8]) -> Charset) -> Result<Option<String>, String> {
     // Opening a named pipe or a device could block.
     let text = path.is_file().then(|| text_in(path, charset)).transpose();
     text.map_err(CliError::without_label)

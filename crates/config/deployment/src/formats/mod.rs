@@ -21,6 +21,7 @@ mod tool_output;
 pub(crate) mod unknown;
 mod zones;
 
+pub use self::application::charset_of;
 pub(crate) use self::format::{File, Format};
 use crate::Input;
 

@@ -107,3 +107,26 @@ fn channels_of_rabbitmq_declare_their_queues_and_are_edited() {
     assert!(cluster.publishers[0].confirms.value && cluster.consumers[0].requeues.value);
     assert_eq!((cluster.queues[0].kind.value, cluster.queues[0].dead_letter_queue), (QueueType::Quorum, Some(1)));
 }
+
+#[test]
+fn properties_are_utf_8_only_in_an_application_of_quarkus() {
+    let (channel, own_key) = ("mp.messaging.outgoing.a.topic=café\n", "topic=café\n");
+    let files = std::collections::BTreeMap::from([
+        ("quarkus/application.properties".into(), channel.to_owned()),
+        ("yaml/application.yaml".into(), "quarkus:\n  http: {port: 80}\n".to_owned()),
+        ("spring/application.properties".into(), "spring.kafka.producer.acks=1\n".to_owned()),
+    ]);
+    for (path, text, is_utf_8) in [
+        ("quarkus/application.properties", channel, true),
+        ("quarkus/application-prod.properties", own_key, true),
+        ("yaml/application-prod.properties", own_key, true),
+        ("microprofile-config.properties", channel, true),
+        ("quarkus/producer.properties", own_key, false),
+        ("spring/application.properties", "spring.kafka.template.default-topic=café\n", false),
+        ("spring/application-prod.properties", own_key, false),
+    ] {
+        let charset = odradek_deployment::charset_of(path.as_ref(), text.as_bytes(), &files);
+        let decoded = charset.decode(text.as_bytes()).unwrap();
+        assert!(decoded.ends_with(if is_utf_8 { "café\n" } else { "cafÃ©\n" }), "{path}: {decoded}");
+    }
+}

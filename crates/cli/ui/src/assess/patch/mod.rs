@@ -67,8 +67,8 @@ fn common_folder<'a>(current: &'a Path, files: &'a [PathBuf]) -> &'a Path {
 /// Appends the part of one file, and returns the reason if it is binary.
 fn add_part(patch: &mut Vec<u8>, file: &EditedFile, name: &Path) -> Result<Option<&'static str>, CliError> {
     let old = input::bytes(&file.path, TEXT_LIMIT)?;
-    let new =
-        bytes::edited(&old, encoding::Charset::of_file(&file.path), &file.before, &file.after).map_err(|reason| {
+    let new = bytes::edited(&old, crate::deployment_files::charset_of(&file.path, &old), &file.before, &file.after)
+        .map_err(|reason| {
             CliError::input(format!("error: cannot write a patch for {}: {reason}", file.path.display()))
         })?;
     let [a, b] = ["a", "b"].map(|side| quoted_path(side, name));

@@ -58,7 +58,8 @@ impl SettingsFile {
             return imported(deployment_files::read(&[path.to_owned()], &options));
         }
         let bytes = input::bytes(path, input::TEXT_LIMIT).map_err(read_error)?;
-        let text = encoding::Charset::of_file(path).decode(&bytes).map_err(|reason| format!("{file}: {reason}"))?;
+        let text =
+            deployment_files::charset_of(path, &bytes).decode(&bytes).map_err(|reason| format!("{file}: {reason}"))?;
         let input = deployment_files::input(path, text);
         if deployment::syntax_of(&input) != Syntax::Properties {
             return imported(deployment_files::read_inputs(&[input], &options));

@@ -11,12 +11,13 @@ mod sites;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use encoding::Charset;
 use plan::Scope;
 
 use self::document::Document;
 use super::{File, Format, quarkus, spring};
 use crate::reader::{Broker, Reader};
-use crate::{FileSummary, Input, Location, Message, kafka, rabbitmq};
+use crate::{FileSummary, Files, Input, Location, Message, kafka, rabbitmq};
 
 /// Most applications are Spring Boot's. The summary of any other file gets the name of its own framework.
 pub(super) const FORMAT: Format = Format { name: Framework::Spring.format_name(), recognises, read };
@@ -82,6 +83,34 @@ fn profile_of(path: &Path) -> Option<&str> {
     if rest.is_empty() { Some(rest) } else { rest.strip_prefix('-') }
 }
 
+/// Whether Quarkus, and not Spring Boot, loads the files of an application.
+fn are_of_quarkus(texts: &[&str]) -> bool {
+    let has = |sign: fn(&str) -> bool| texts.iter().copied().any(sign);
+    has(quarkus::has_channel) || (has(quarkus::has_key) && !has(spring::has_key))
+}
+
+/// The encoding in which a file's own program reads it. Quarkus reads properties as UTF-8 (SmallRye Config's
+/// `PropertiesConfigSource`), unlike Kafka and Spring Boot.
+pub fn charset_of(path: &Path, bytes: &[u8], files: &dyn Files) -> Charset {
+    let by_name = Charset::of_file(path);
+    if by_name == Charset::Utf8 {
+        return by_name;
+    }
+    // The keys are ASCII, so either encoding shows them.
+    let text = encoding::decode_lossy(bytes);
+    let is_of_quarkus = match profile_of(path) {
+        None => quarkus::has_channel(&text),
+        Some("") => are_of_quarkus(&[&text]),
+        // The file of a profile may have only the application's own keys.
+        Some(_) => {
+            let read_base = |extension| files.read(&path.with_file_name(format!("{BASE_NAME}.{extension}"))).ok()?;
+            let bases = Framework::Quarkus.extensions().map(read_base);
+            are_of_quarkus(&Vec::from_iter(bases.iter().flatten().map(String::as_str).chain([&*text])))
+        }
+    };
+    if is_of_quarkus { Charset::Utf8 } else { by_name }
+}
+
 fn read(files: &[File<'_>], reader: &mut Reader<'_>) -> Result<(), Message> {
     let mut applications: BTreeMap<PathBuf, Vec<&Input>> = BTreeMap::new();
     for File { input, .. } in files {
@@ -93,8 +122,8 @@ fn read(files: &[File<'_>], reader: &mut Reader<'_>) -> Result<(), Message> {
     for (stem, inputs) in applications {
         let mut application = Application { stem, inputs, framework: Framework::Spring };
         let base = application.files("", reader)?;
-        let texts = || base.iter().chain(application.inputs.iter().copied()).map(|input| &*input.text);
-        if texts().any(quarkus::has_channel) || (texts().any(quarkus::has_key) && !texts().any(spring::has_key)) {
+        let texts = Vec::from_iter(base.iter().chain(application.inputs.iter().copied()).map(|input| &*input.text));
+        if are_of_quarkus(&texts) {
             application.framework = Framework::Quarkus;
             let paths: BTreeSet<_> = application.inputs.iter().map(|input| input.path.display().to_string()).collect();
             for summary in reader.summaries.iter_mut().filter(|summary| paths.contains(&summary.path)) {
