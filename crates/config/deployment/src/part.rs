@@ -1,4 +1,4 @@
-//! What the parts of a cluster have in common, for any kind of broker.
+//! The common interface of the parts of a cluster, for any kind of broker.
 
 use crate::message::{Location, Message};
 use crate::origin::Sourced;

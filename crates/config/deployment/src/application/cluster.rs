@@ -56,9 +56,12 @@ impl ClusterTables {
 
     /// Removes the topics or queues if a scenario cannot have all of them, and returns the reason.
     pub fn remove_invalid(&mut self) -> Option<String> {
+        if self.tables.len() <= 1 {
+            return None;
+        }
         let head = "schema = 1\nname = \"a\"\nintent = \"a\"\nservice = [{ name = \"_\", command = [\"a\"] }]\n";
         let text = self.tables.iter().fold(head.to_owned(), |text, table| text + &table.render());
-        let error = Scenario::parse("", &text, &Default::default()).err().filter(|_| self.tables.len() > 1)?;
+        let error = Scenario::parse("", &text, &Default::default()).err()?;
         self.tables.truncate(1);
         self.destination = None;
         Some(error.diagnostics[0].message.clone())

@@ -19,7 +19,8 @@ pub(super) fn choose(reader: &Reader<'_>) -> Result<Option<Broker>, Message> {
         if names.len() == 1 || described.is_empty() {
             return Ok(Some(first));
         }
-        let options = names.iter().map(|name| format!("--cluster {}", name.to_lowercase())).collect::<Vec<_>>();
+        let option = |name: &&str| format!("--cluster {}", reader.cluster_value(&name.to_lowercase()));
+        let options = Vec::from_iter(names.iter().map(option));
         let text = format!("the files describe {}{}", if names.len() == 2 { "both " } else { "" }, names.join(" and "));
         return error(text, format!("choose one with {}", options.join(" or ")));
     };
@@ -27,9 +28,10 @@ pub(super) fn choose(reader: &Reader<'_>) -> Result<Option<Broker>, Message> {
     match (Broker::named(chosen), owner_of(chosen, reader)) {
         (Some(broker), _) if present.contains(&broker) => Ok(Some(broker)),
         (_, Some(owner)) => Ok(Some(owner)),
-        (Some(_), None) => {
-            error(format!("the files describe only a {} cluster", names.join(" and a ")), "leave out --cluster".into())
-        }
+        (Some(_), None) => error(
+            format!("the files describe only a {} cluster", names.join(" and a ")),
+            reader.without_cluster_value(),
+        ),
         (None, None) => Ok(Some(first)),
     }
 }

@@ -48,7 +48,7 @@ pub(super) fn read(inputs: &[Input], files: &dyn Files, options: &Options) -> Re
         return division.read(environment, cluster).or_else(|error| division.read(environment, chosen).or(Err(error)));
     }
     if described.len() < 2 && described.iter().all(|it| it.layers.as_ref().is_ok_and(Vec::is_empty)) {
-        return read_together(&Vec::from_iter(inputs), files, options);
+        return read_together(&Vec::from_iter(inputs), files, options, None);
     }
     // The name of a cluster is enough if only one environment has it.
     if chosen.is_some_and(|name| Broker::named(name).is_none()) {
@@ -113,10 +113,7 @@ impl<'a> Division<'a> {
             let mut profiles = stems.filter_map(|stem| stem.strip_prefix("application-"));
             options.profiles.extend(profiles.find(|it| canonical(it) == canonical(&environment.name)).map(Into::into));
         }
-        let mut deployment = read_together(&inputs, self.files, &options).map_err(|error| {
-            let qualified = |help: String| help.replace("--cluster ", &format!("--cluster {}:", environment.name));
-            Message { help: error.help.map(qualified), ..error }
-        })?;
+        let mut deployment = read_together(&inputs, self.files, &options, Some(&environment.name))?;
         let others = self.environments.iter().filter(|other| other.name != environment.name).map(|other| {
             let text = format!("the environment {} is left out, because --cluster names another", quote(&other.name));
             Message::new(other.location.clone().unwrap_or_else(|| other.own[0].at(1)), text)

@@ -41,8 +41,14 @@ pub fn read(inputs: &[Input], files: &dyn Files, options: &Options) -> Result<De
 }
 
 /// Reads the inputs of one environment, of which there is at least one.
-fn read_together(inputs: &[&Input], files: &dyn Files, options: &Options) -> Result<Deployment, Message> {
+fn read_together(
+    inputs: &[&Input],
+    files: &dyn Files,
+    options: &Options,
+    environment_name: Option<&str>,
+) -> Result<Deployment, Message> {
     let mut reader = Reader::new(files, options);
+    reader.environment_name = environment_name;
     if let Err(error) = read_files(inputs, &mut reader) {
         // The tool that renders a template, such as an Ansible role, has the better way round.
         if error == template::unrendered(error.location.clone()) {

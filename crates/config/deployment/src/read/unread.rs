@@ -50,7 +50,8 @@ pub(super) fn check(inputs: &[&Input], reader: &mut Reader<'_>) -> Result<(), Me
     let is_whole = |broker: &&Broker| errors.iter().all(|unread| unread.broker != Some(**broker));
     let alternative = match (Broker::ALL.iter().filter(is_read).find(is_whole), Broker::ALL.iter().find(is_read)) {
         (Some(broker), _) => {
-            format!("; to assess {} alone, add --cluster {}", broker.name(), broker.name().to_lowercase())
+            let value = reader.cluster_value(&broker.name().to_lowercase());
+            format!("; to assess {} alone, add --cluster {value}", broker.name())
         }
         (None, Some(_)) => "; to assess the other files without this one, name only those".to_owned(),
         (None, None) => String::new(),

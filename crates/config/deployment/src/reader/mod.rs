@@ -21,6 +21,8 @@ use crate::{FileSummary, Files, Location, Message, Options, activemq, kafka, rab
 pub(crate) struct Reader<'a> {
     pub files: &'a dyn Files,
     pub options: &'a Options,
+    /// The environment whose files are read, if the folder has several.
+    pub environment_name: Option<&'a str>,
     pub kafka: Vec<kafka::Part>,
     pub rabbitmq: Vec<rabbitmq::Part>,
     pub activemq: Vec<activemq::Part>,
@@ -48,6 +50,7 @@ impl<'a> Reader<'a> {
         Reader {
             files,
             options,
+            environment_name: None,
             kafka: Vec::new(),
             rabbitmq: Vec::new(),
             activemq: Vec::new(),
@@ -60,6 +63,22 @@ impl<'a> Reader<'a> {
             leftovers: Leftovers::default(),
             file_brokers: BTreeMap::new(),
             client_remarks: Vec::new(),
+        }
+    }
+
+    /// The value of `--cluster` that chooses a cluster or a kind of broker in the files that are read.
+    pub fn cluster_value(&self, name: &str) -> String {
+        match self.environment_name {
+            Some(environment) => format!("{environment}:{name}"),
+            None => name.to_owned(),
+        }
+    }
+
+    /// The help for a value of `--cluster` that names something where there is nothing to choose.
+    pub fn without_cluster_value(&self) -> String {
+        match self.environment_name {
+            Some(environment) => format!("pass only --cluster {environment}"),
+            None => "leave out --cluster".to_owned(),
         }
     }
 

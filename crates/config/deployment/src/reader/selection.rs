@@ -25,13 +25,14 @@ pub(super) fn select<P: ClusterPart>(parts: Vec<P>, reader: &mut Reader<'_>) -> 
     let chosen = match option {
         Some(name) if clusters.contains_key(name) => name,
         Some(name) if Broker::named(name).is_none() => {
-            let help = if names.is_empty() { "leave out --cluster".to_owned() } else { format!("they have {names}") };
+            let help = if names.is_empty() { reader.without_cluster_value() } else { format!("they have {names}") };
             return Err(Message::new(first_location, format!("the files have no cluster `{name}`")).help(help));
         }
         _ => match clusters.values().nth(1) {
             Some(second) => {
                 let text = format!("the files describe {} clusters: {names}", clusters.len());
-                return Err(Message::new(second.clone(), text).help("choose one with --cluster NAME"));
+                let help = format!("choose one with --cluster {}", reader.cluster_value("NAME"));
+                return Err(Message::new(second.clone(), text).help(help));
             }
             None => return Ok(parts),
         },

@@ -70,6 +70,26 @@ fn a_cluster_is_chosen_by_its_unique_name_or_within_its_environment() {
 }
 
 #[test]
+fn a_help_within_an_environment_names_values_of_cluster_that_are_accepted() {
+    let kafka = |name: &str| {
+        format!(
+            "  {name}-zk: {{image: zookeeper}}\n  {name}:\n    image: confluentinc/cp-kafka:7.6.0\n    \
+             environment: {{KAFKA_ZOOKEEPER_CONNECT: '{name}-zk:2181'}}\n"
+        )
+    };
+    let two_of_kafka = format!("services:\n{}{}", kafka("a"), kafka("b"));
+    let two_of_rabbitmq = "services:\n  a: {image: 'rabbitmq:4'}\n  b: {image: 'rabbitmq:4'}\n";
+    for compose in [&*two_of_kafka, two_of_rabbitmq] {
+        let files = [("dev/compose.yaml", compose), ("prod/compose.yaml", compose)];
+        let help = read_folder(&files, Some("prod")).unwrap_err().help.unwrap();
+        assert!(help.starts_with("pass --cluster with one of: prod:a, prod:b"), "{help}");
+        read_folder(&files, Some("prod:b")).unwrap();
+    }
+    let files = [("dev/kafka.yaml", &*strimzi("a", 1)), ("prod/kafka.yaml", &strimzi("a", 3))];
+    assert_eq!(read_folder(&files, Some("prod:rabbitmq")).unwrap_err().help.unwrap(), "pass only --cluster prod");
+}
+
+#[test]
 fn the_values_of_an_environment_override_the_shared_values() {
     let files = [
         ("values-dev.yaml", "controller: {replicaCount: 1}\n"),

@@ -35,7 +35,8 @@ pub(super) fn read<'a>(
         |name: &str| Broker::named(name) == Some(Broker::ActiveMq) || services.iter().any(|it| it.name == name);
     if has_other_broker && !reader.options.cluster.as_deref().is_some_and(is_own) {
         let text = "this service runs ActiveMQ, and is left out beside another broker";
-        let remark = |it: &&Service| Message::new(it.location.clone(), text).help("assess it with --cluster activemq");
+        let help = format!("assess it with --cluster {}", reader.cluster_value("activemq"));
+        let remark = |it: &&Service| Message::new(it.location.clone(), text).help(&help);
         reader.skipped.extend(services.iter().map(remark));
         return Ok(false);
     }

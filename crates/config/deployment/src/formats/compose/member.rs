@@ -34,6 +34,7 @@ pub(super) struct Member<'a> {
 impl<'a> Member<'a> {
     pub fn new(container: &'a Container, reader: &mut Reader<'_>) -> Result<Option<Member<'a>>, Message> {
         let service = &container.service;
+        let of_rabbitmq = format!("is read only with --cluster {}", reader.cluster_value("rabbitmq"));
         let mut skip = |reason: &str| {
             reader
                 .skipped
@@ -41,11 +42,7 @@ impl<'a> Member<'a> {
             Ok(None)
         };
         let (Program::Kafka(image) | Program::ZooKeeper(image)) = container.program else {
-            return skip(if rabbitmq::is_node(service) {
-                "is read only with --cluster rabbitmq"
-            } else {
-                "is no broker"
-            });
+            return skip(if rabbitmq::is_node(service) { &of_rabbitmq } else { "is no broker" });
         };
         let replicas = service.replicas()?;
         if replicas.value == 0 {

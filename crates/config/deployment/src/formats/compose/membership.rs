@@ -34,7 +34,7 @@ pub(super) fn select<'a>(
         (None, []) => return Ok((members, Vec::new())),
         (None, [(group, _)]) => *group,
         (None, [_, (_, second), ..]) => {
-            let names: Vec<&str> = firsts.iter().map(|(_, member)| member.service().name.as_str()).collect();
+            let names = Vec::from_iter(firsts.iter().map(|(_, member)| reader.cluster_value(&member.service().name)));
             let text = format!("the services form {} clusters, which share no controller or ZooKeeper", names.len());
             let help = format!("pass --cluster with one of: {}", names.join(", "));
             return Err(Message::new(second.service().location.clone(), text).help(help));

@@ -97,7 +97,7 @@ pub(super) fn read(
     let policies = policies::read(&all, project, reader);
     let cluster =
         named.map(|it| Sourced { value: it.name.clone(), origin: Origin::Line(it.location.clone()), site: None });
-    let unjoined = rabbitmq_clusters::not_chosen(&groups).filter(|_| chosen.is_none());
+    let unjoined = if chosen.is_none() { rabbitmq_clusters::not_chosen(&groups, reader) } else { None };
     let part = read_nodes(services, policies, editor, reader)?;
     reader.rabbitmq.push(Part { cluster, unjoined, ..part });
     Ok(())

@@ -138,9 +138,9 @@ fn merge(labels: &mut [usize], members: &BTreeSet<usize>) {
 }
 
 /// The error for several clusters, of which none is chosen.
-pub(super) fn not_chosen(groups: &[Group<'_>]) -> Option<Message> {
+pub(super) fn not_chosen(groups: &[Group<'_>], reader: &Reader<'_>) -> Option<Message> {
     let second = groups.get(1)?.services[0];
-    let names = Vec::from_iter(groups.iter().map(|group| group.services[0].name.as_str())).join(", ");
+    let names = Vec::from_iter(groups.iter().map(|group| reader.cluster_value(&group.services[0].name))).join(", ");
     let text = format!(
         "the services form {} clusters of RabbitMQ, since neither peer discovery nor `join_cluster` joins them",
         groups.len()

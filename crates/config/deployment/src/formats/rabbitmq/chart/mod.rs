@@ -37,7 +37,8 @@ fn read(files: &[File<'_>], reader: &mut Reader<'_>) -> Result<(), Message> {
     let is_chosen = reader.options.cluster.as_deref().and_then(Broker::named) == Some(Broker::RabbitMq);
     if has_kafka && !is_chosen {
         let text = "the values of RabbitMQ are left out, because there are values of Kafka too";
-        reader.skipped.push(Message::new(first.input.at(1), text).help("assess them with --cluster rabbitmq"));
+        let help = format!("assess them with --cluster {}", reader.cluster_value("rabbitmq"));
+        reader.skipped.push(Message::new(first.input.at(1), text).help(help));
         let others = files.iter().filter(|file| is_of_kafka(file) || !is_of_rabbitmq(file));
         return (helm::FORMAT.read)(&others.map(|file| File::new(file.input)).collect::<Vec<_>>(), reader);
     }
