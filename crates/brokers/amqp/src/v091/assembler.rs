@@ -5,6 +5,7 @@ use bytes::{Bytes, BytesMut};
 use super::exception::{Exception, ReplyCode};
 use super::frame::Payload;
 use super::method::Method;
+use crate::Restriction;
 
 /// A complete method, with its content if it has any.
 #[derive(Clone, Debug, PartialEq)]
@@ -89,7 +90,8 @@ impl Assembler {
         let PartialContent { method, properties, size, body, .. } = partial;
         let Some(body) = body else {
             let text = format!("message size {size} is larger than configured max size {max_message_size}");
-            return Err(Exception::new(ReplyCode::PreconditionFailed, text).caused_by(method.id()));
+            let exception = Exception::new(ReplyCode::PreconditionFailed, text).because_of(Restriction::MessageSize);
+            return Err(exception.caused_by(method.id()));
         };
         Ok(Some(Command { method, content: Some(Content { properties, body: body.freeze() }) }))
     }

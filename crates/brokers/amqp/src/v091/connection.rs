@@ -12,6 +12,7 @@ use super::frame::{Frame, FrameError, OVERHEAD, PROTOCOL_HEADER, Payload};
 use super::handshake::{AccessControl, FRAME_MIN_SIZE, MIN_FRAME_MAX, ServerConfig, Session, authenticate};
 use super::heartbeat::Heartbeat;
 use super::method::Method;
+use crate::Restriction;
 
 /// The time that the client has to close the socket, or to send `connection.close-ok`.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -23,6 +24,8 @@ const ABORT_DELAY: Duration = Duration::from_secs(3);
 pub enum Output {
     /// Write these bytes, which are one frame.
     Send(Bytes),
+    /// The next frame closes this channel, or for 0 the connection, with this error. For traces.
+    ErrorSent(u16, Exception),
     /// The client has opened this channel.
     ChannelOpened(u16),
     /// The client has sent a command on this open channel.
@@ -221,7 +224,7 @@ impl Connection {
         if channel == 0 || exception.code.closes_connection() {
             match self.state {
                 State::AwaitingOpen | State::Open => {
-                    self.send_frame(0, Payload::Method(exception.to_method(0)));
+                    self.send_error(0, exception);
                     self.stop(State::Closing, Some(now + CLOSE_TIMEOUT));
                 }
                 State::AwaitingHeader | State::AwaitingStartOk | State::AwaitingTuneOk => {
@@ -231,7 +234,7 @@ impl Connection {
                 State::Closing | State::Aborting | State::Disconnected => {}
             }
         } else if self.is_open(channel) {
-            self.send_frame(channel, Payload::Method(exception.to_method(channel)));
+            self.send_error(channel, exception);
             self.channels.insert(channel, ChannelState::Closing);
             self.outputs.push(Output::ChannelClosed(channel));
         }
@@ -251,19 +254,24 @@ impl Connection {
             self.state = State::AwaitingStartOk;
         } else {
             // To a client that does not speak AMQP, RabbitMQ offers AMQP 1.0 with SASL.
-            let offer = if header.starts_with(b"AMQP") { PROTOCOL_HEADER } else { b"AMQP\x03\x01\0\0" };
+            let is_amqp = header.starts_with(b"AMQP");
+            let offer = if is_amqp { PROTOCOL_HEADER } else { b"AMQP\x03\x01\0\0" };
             self.outputs.push(Output::Send(Bytes::from_static(offer)));
-            self.refuse_input(&format!("unsupported protocol header \"{}\"", header.escape_ascii()));
+            let text = format!("unsupported protocol header \"{}\"", header.escape_ascii());
+            let exception = Exception::new(ReplyCode::FrameError, text);
+            self.refuse_input(if is_amqp { exception.because_of(Restriction::ProtocolVersion) } else { exception });
         }
     }
 
-    fn refuse_input(&mut self, text: &str) {
-        self.silent_close = Some(SilentClose::Refused(Exception::new(ReplyCode::FrameError, text)));
+    fn refuse_input(&mut self, exception: Exception) {
+        self.silent_close = Some(SilentClose::Refused(exception));
         self.disconnect();
     }
 
     fn on_invalid_frame(&mut self, error: &FrameError, now: Duration) {
-        let Some(exception) = Exception::invalid_frame(error) else { return self.refuse_input("unreadable frame") };
+        let Some(exception) = Exception::invalid_frame(error) else {
+            return self.refuse_input(Exception::new(ReplyCode::FrameError, "unreadable frame"));
+        };
         self.fail(0, &exception, now);
         if matches!(error, FrameError::TooLarge { .. } | FrameError::InvalidEnd { .. }) {
             self.abort(now);
@@ -340,7 +348,7 @@ impl Connection {
         if !self.session.has_capability("authentication_failure_close") {
             return Err(exception);
         }
-        self.send_frame(0, Payload::Method(exception.to_method(0)));
+        self.send_error(0, &exception);
         self.abort(now);
         Ok(())
     }
@@ -375,7 +383,7 @@ impl Connection {
         let (count, max) = (self.channels.len(), self.session.channel_max);
         if count >= usize::from(max) {
             let text = format!("number of channels opened ({count}) has reached the negotiated channel_max ({max})");
-            return Err(Exception::new(ReplyCode::NotAllowed, text));
+            return Err(Exception::new(ReplyCode::NotAllowed, text).because_of(Restriction::ChannelCount));
         }
         self.channels.insert(channel, ChannelState::Open(Box::default()));
         self.outputs.push(Output::ChannelOpened(channel));
@@ -404,6 +412,11 @@ impl Connection {
         (self.state, self.deadline, self.heartbeat) = (state, deadline, None);
         let open = std::mem::take(&mut self.channels).into_iter().filter(|(_, it)| matches!(it, ChannelState::Open(_)));
         self.outputs.extend(open.map(|(channel, _)| Output::ChannelClosed(channel)));
+    }
+
+    fn send_error(&mut self, channel: u16, exception: &Exception) {
+        self.outputs.push(Output::ErrorSent(channel, exception.clone()));
+        self.send_frame(channel, Payload::Method(exception.to_method(channel)));
     }
 
     fn send_frame(&mut self, channel: u16, payload: Payload) {

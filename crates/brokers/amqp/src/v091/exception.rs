@@ -6,6 +6,7 @@ use amq_protocol_types::ShortString;
 
 use super::frame::{FrameError, Payload};
 use super::method::{Method, MethodId};
+use crate::Restriction;
 
 macro_rules! reply_codes {
     ($($code:literal $variant:ident $name:literal $closes:ident;)*) => {
@@ -57,12 +58,14 @@ pub struct Exception {
     pub explanation: String,
     /// The method that caused the error, or (0, 0).
     pub method: MethodId,
+    /// The restriction behind the error, which the client does not learn.
+    pub restriction: Option<Restriction>,
 }
 
 impl Exception {
     /// An error that no method caused.
     pub fn new(code: ReplyCode, explanation: impl Display) -> Exception {
-        Exception { code, explanation: explanation.to_string(), method: (0, 0) }
+        Exception { code, explanation: explanation.to_string(), method: (0, 0), restriction: None }
     }
 
     /// The same error, caused by `method`.
@@ -71,10 +74,21 @@ impl Exception {
         Exception { method, ..self }
     }
 
+    /// The same error, with the restriction behind it.
+    #[must_use]
+    pub fn because_of(self, restriction: Restriction) -> Exception {
+        Exception { restriction: Some(restriction), ..self }
+    }
+
+    /// The code's name and the explanation, as the client gets them.
+    pub fn reply_text(&self) -> ShortString {
+        let separator = if self.explanation.is_empty() { "" } else { " - " };
+        ShortString::truncated(format!("{}{separator}{}", self.code.name(), self.explanation))
+    }
+
     /// The method that reports the error on `channel`. Channel 0 is the connection.
     pub fn to_method(&self, channel: u16) -> Method {
-        let separator = if self.explanation.is_empty() { "" } else { " - " };
-        let reply_text = ShortString::truncated(format!("{}{separator}{}", self.code.name(), self.explanation));
+        let reply_text = self.reply_text();
         let (reply_code, (class_id, method_id)) = (self.code as u16, self.method);
         match channel {
             0 => Method::ConnectionClose { reply_code, reply_text, class_id, method_id },
@@ -96,6 +110,7 @@ impl Exception {
         Some(match error {
             FrameError::TooLarge { frame_type, size, limit } => {
                 invalid(frame_type, &[], format!("{{frame_too_large,{size},{limit}}}"))
+                    .because_of(Restriction::FrameSize)
             }
             FrameError::InvalidEnd { frame_type, payload, marker } => {
                 invalid(frame_type, payload, format!("{{invalid_frame_end_marker,{marker}}}"))

@@ -12,6 +12,7 @@ use super::{
     AmqpError, Begin, Close, Config, ConnectionError, DetachCause, Disconnect, Error, Frame, MAX_FRAME_LENGTH, Open,
     Output, Payload, Performative, Value, error,
 };
+use crate::Restriction;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum State {
@@ -133,6 +134,7 @@ impl Connection {
         if is_due(self.deadline) {
             self.abort(Disconnect::HandshakeTimedOut);
         } else if is_due(self.idle_deadline()) {
+            self.ctx.restriction = Some(Restriction::IdleTimeout);
             self.fail(error(AmqpError::ResourceLimitExceeded, "no frame was received within the idle timeout"));
         } else if is_due(self.next_heartbeat) {
             self.schedule_heartbeat(now);

@@ -6,6 +6,7 @@ use super::link::{Link, Phase};
 use super::output::Context;
 use super::session::Session;
 use super::{Accepted, Attach, Connection, DeliveryState, Error, LinkId, Outcome, Role, SendError, Transactional};
+use crate::Restriction;
 
 impl Connection {
     /// Requests a link from the peer. Returns `None` if the session has ended or has no free handle.
@@ -28,6 +29,14 @@ impl Connection {
     /// Refuses the peer's request for a link: an attach without termini, then a detach with the error (section 2.6.3).
     pub fn refuse_link(&mut self, link: LinkId, error: Error) {
         self.detach(link, true, Some(error));
+    }
+
+    /// Like [`Connection::refuse_link`], with a restriction for [`super::Output::ErrorSent`].
+    pub fn refuse_link_because_of(&mut self, link: LinkId, error: Error, restriction: Option<Restriction>) {
+        self.ctx.restriction = restriction;
+        self.refuse_link(link, error);
+        // A link that has ended already reports nothing.
+        self.ctx.restriction = None;
     }
 
     /// Detaches a link, or with [`super::Config::defers_detach`] responds to the peer's detach. Messages that wait for the session's

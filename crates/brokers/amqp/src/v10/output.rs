@@ -10,6 +10,7 @@ use super::{
     AmqpError, Attach, Config, Error, LinkId, Login, MAX_FRAME_LENGTH, Open, Outcome, Performative, Transactional,
     error, error_text,
 };
+use crate::Restriction;
 
 /// Something that the caller of a [`super::Connection`] must do or know.
 #[derive(Clone, Debug, PartialEq)]
@@ -56,6 +57,8 @@ pub enum Output {
         error: Error,
         /// False if only a link or a session is ended.
         closes_connection: bool,
+        /// The restriction behind the error, which the peer does not learn.
+        restriction: Option<Restriction>,
     },
     /// With [`Config::defers_close`]: the peer has sent close, and all links are detached. Call `close` to respond.
     CloseRequested,
@@ -153,6 +156,8 @@ pub(super) struct Context {
     pub allows_transactions: bool,
     /// The transactional part of the frame that is being handled.
     pub transactional: Option<Transactional>,
+    /// The restriction behind the error that is about to be reported.
+    pub restriction: Option<Restriction>,
 }
 
 impl Context {
@@ -165,6 +170,7 @@ impl Context {
             is_paused: false,
             link_count: 0,
             allows_transactions: false,
+            restriction: None,
             transactional: None,
         }
     }
@@ -193,7 +199,8 @@ impl Context {
         if let Some(text) = &mut error.description {
             text.truncate(text.floor_char_boundary(self.frame_limit / 2));
         }
-        self.outputs.push(Output::ErrorSent { error: error.clone(), closes_connection });
+        let restriction = self.restriction.take();
+        self.outputs.push(Output::ErrorSent { error: error.clone(), closes_connection, restriction });
         Some(error)
     }
 }

@@ -9,6 +9,7 @@ use super::{
     AmqpError, Delivery, DeliveryState, Disposition, Error, Flow, LinkError, Output, Performative, ReceiverSettleMode,
     Role, SessionError, Transactional, Transfer, error,
 };
+use crate::Restriction;
 
 /// The maximum length of a delivery tag, in bytes (section 2.8.7).
 const MAX_TAG_LENGTH: usize = 32;
@@ -72,6 +73,7 @@ impl Session {
         let size = (payload.len() + part.len()) as u64;
         if size > limit {
             let text = format!("message too large: at least {size} bytes, the limit is {limit}");
+            ctx.restriction = Some(Restriction::MessageSize);
             return Err(error(LinkError::MessageSizeExceeded, text));
         }
         delivery.is_settled |= transfer.settled == Some(true);

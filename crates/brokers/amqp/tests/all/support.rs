@@ -71,6 +71,7 @@ impl Server {
     fn process(&mut self, output: Output) {
         match output {
             Output::Send(bytes) => self.sent.push((self.now, Some(bytes))),
+            Output::ErrorSent(..) => {}
             Output::Disconnect => self.sent.push((self.now, None)),
             Output::ChannelOpened(number) => assert!(self.channels.insert(number, Channel::default()).is_none()),
             Output::ChannelClosed(number) => assert!(self.channels.remove(&number).is_some()),

@@ -3,14 +3,14 @@
 use plan::Machines;
 use sorted::Map;
 use state::ClusterState;
-use trace::{Event, EventKind, Name};
+use trace::{Event, EventKind, Name, broker_id};
 
 /// The reply code of a broker that shuts down, which is no fault of the client.
 const CONNECTION_FORCED: u16 = 320;
+/// The reply code of a refused login, if it closes the connection.
+const ACCESS_REFUSED: u16 = 403;
 /// The end of RabbitMQ's text for a refused login.
 const SEE_LOG: &str = " For details see the broker logfile.";
-/// A part of the broker's own text for a refused login, which names the user and the remedy.
-const LOGIN_REFUSED: &str = " login refused: ";
 
 /// The last error of each client, with the value of [`progress`] at that time.
 #[derive(Default)]
@@ -25,9 +25,10 @@ impl QueueClientErrors {
     /// Applies an event. `before` is the cluster state before that event.
     pub fn observe(&mut self, event: &Event, before: &ClusterState) {
         match &event.kind {
-            EventKind::AmqpException { code, text, peer, .. } if *code != CONNECTION_FORCED => {
+            EventKind::AmqpException { code, text, peer, closes_connection } if *code != CONNECTION_FORCED => {
                 // Without the capability `authentication_failure_close`, only the broker's event has a refused login.
-                for node in [event.node].into_iter().chain(text.contains(LOGIN_REFUSED).then_some(*peer)) {
+                let refuses_login = *code == ACCESS_REFUSED && *closes_connection && broker_id(event.node).is_some();
+                for node in [event.node].into_iter().chain(refuses_login.then_some(*peer)) {
                     self.0.insert(node, (format!("{code} {text}"), progress(before, node)));
                 }
             }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use amqp::Restriction;
 use amqp::v091::{Exception, ReplyCode};
 
 use crate::user::MAX_NAME_BYTES;
@@ -112,7 +113,7 @@ impl<'a> Accounts<'a> {
             return Ok(());
         }
         let text = format!("{} access to {kind} '{name}' in vhost '{vhost}' refused for user '{user}'", access.name());
-        Err(Exception::new(ReplyCode::AccessRefused, text))
+        Err(Exception::new(ReplyCode::AccessRefused, text).because_of(Restriction::Permission))
     }
 
     fn configured(self, name: &str) -> Option<&'a User> {

@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 
+use amqp::Restriction;
 use amqp::v091::{AMQPValue, Exception, FieldTable, ReplyCode};
 
 use crate::value;
@@ -50,8 +51,13 @@ impl ExchangeType {
             ExchangeType::Headers,
             ExchangeType::LocalRandom,
         ];
-        let found = all.into_iter().find(|kind| kind.name() == name);
-        found.ok_or_else(|| precondition_failed(format!("unknown exchange type '{name}'")))
+        all.into_iter().find(|kind| kind.name() == name).ok_or_else(|| ExchangeType::unknown(name))
+    }
+
+    /// The error for a type that the broker does not have. The names of the types of plugins begin with `x-`.
+    pub fn unknown(name: &str) -> Exception {
+        let exception = precondition_failed(format!("unknown exchange type '{name}'"));
+        if name.starts_with("x-") { exception.because_of(Restriction::PluginExchange) } else { exception }
     }
 }
 

@@ -247,7 +247,7 @@ impl AmqpClient {
             (Output::Delivery(link, delivery), part) => self.on_delivery(context, link, delivery, part),
             (Output::Settled { link, number, outcome }, part) => self.on_settled(context, link, number, outcome, part),
             (Output::Detached(link, detachment), _) => self.on_detached(context, link, &detachment),
-            (Output::ErrorSent { error, closes_connection }, _) => {
+            (Output::ErrorSent { error, closes_connection, .. }, _) => {
                 let condition = Name::bounded(&v10::condition_name(&error.condition));
                 let text = error.description.unwrap_or_default().into();
                 context.emit(EventKind::AmqpError { peer: context.peer, condition, closes_connection, text });

@@ -25,8 +25,7 @@ impl Operation {
             } => {
                 let (name, kind) = (strip_line_breaks(exchange.as_str()), ExchangeType::parse(exchange_type.as_str())?);
                 if kind == ExchangeType::LocalRandom && self.handle.with(|node| node.ctx.has_mnesia()) {
-                    let text = format!("unknown exchange type '{exchange_type}'");
-                    return Err(Exception::new(ReplyCode::PreconditionFailed, text));
+                    return Err(ExchangeType::unknown(exchange_type.as_str()));
                 }
                 self.authorize_exchange(&name)?;
                 if self.handle.with(|node| node.metadata.vhost(&self.vhost).exchange(&name).is_none()) {

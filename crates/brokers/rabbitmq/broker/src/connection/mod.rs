@@ -11,7 +11,7 @@ use amqp::v091::{Connection, Exception, MAX_FRAME_LENGTH, Method, Output, ReplyC
 use bytes::Bytes;
 use host::Time;
 use sorted::Map;
-use trace::Name;
+use trace::{EventId, Name};
 
 pub use self::login::Origin;
 pub use self::reasons::{is_refused_by_host, with_remedy};
@@ -34,6 +34,8 @@ pub struct ClientConnection {
     origin: Origin,
     /// The log's text for the refusal of the login or the virtual host, until the refusal is recorded.
     refusal: Option<String>,
+    /// The event of the error that the next frame reports, which is that frame's cause.
+    error_event: Option<EventId>,
     channels: Map<u16, ChannelKey>,
     /// The channels that take no more commands for now.
     throttled: sorted::Set<ChannelKey>,
@@ -53,7 +55,7 @@ impl ClientConnection {
     }
 
     fn send(&mut self, ctx: &Context, frame: Bytes) {
-        let cause = ctx.emit_close_frame(self.peer, &frame, &mut self.refusal).unwrap_or(ctx.cause);
+        let cause = self.error_event.take().unwrap_or(ctx.cause);
         self.socket.outbox.push(cause, frame);
     }
 }
@@ -134,6 +136,7 @@ impl Node {
             peer,
             origin,
             refusal: None,
+            error_event: None,
             channels,
             throttled,
             is_blocked: false,
@@ -271,6 +274,10 @@ impl Node {
                 self.remove_connection(key);
             }
             Output::Send(frame) => connection.send(&self.ctx, frame),
+            Output::ErrorSent(channel, exception) => {
+                let reason = connection.refusal.take();
+                connection.error_event = Some(self.ctx.emit_close(connection.peer, channel, &exception, reason));
+            }
             Output::ChannelOpened(number) => {
                 let vhost = self.ctx.config.stored_vhost(&connection.core.session().virtual_host);
                 let channel = Channel::new(self.ctx.next_id(), key, number, vhost, connection.login());

@@ -1,5 +1,6 @@
 //! Decides about a client's attach. That runs as an operation, since it may declare a queue or wait for one.
 
+use amqp::Restriction;
 use amqp::v10::{
     AmqpError, Attach, Descriptor, Error, ReceiverSettleMode, Role, SenderSettleMode, Source, Symbol,
     TerminusDurability, Value, error, target_of,
@@ -9,7 +10,7 @@ use rabbitmq_queue::Kind;
 
 use super::address::{Address, MAX_NAME_BYTES};
 use super::consumer::{Consumer, OUTCOMES};
-use super::link::{LinkContext, LinkState, to_error};
+use super::link::{LinkContext, LinkState, Refusal};
 use super::publisher::Publisher;
 use crate::access::Resource;
 use crate::channel::{Attempts, Operation};
@@ -19,8 +20,9 @@ const MANAGEMENT_ADDRESS: &str = "/management";
 
 impl LinkContext<'_> {
     pub fn start_attach(&mut self, request: Box<Attach>) {
-        if let Some(text) = unsupported(&request) {
-            return self.fail(error(AmqpError::NotImplemented, text));
+        if let Some((text, restriction)) = unsupported(&request) {
+            let error = error(AmqpError::NotImplemented, text);
+            return self.connection.core.refuse_link_because_of(self.id, error, restriction);
         }
         let (channel, connection, vhost) =
             (self.ctx.channel_id(self.key), self.connection.key, self.connection.vhost.clone());
@@ -39,7 +41,7 @@ impl LinkContext<'_> {
 }
 
 /// The reason, if RabbitMQ or this model of it lacks something that the attach requests.
-fn unsupported(request: &Attach) -> Option<&'static str> {
+fn unsupported(request: &Attach) -> Option<(&'static str, Option<Restriction>)> {
     let (source, target) = (request.source.as_deref(), target_of(request));
     let (address, is_dynamic) = match request.role {
         Role::Sender => target.map_or((None, false), |it| (it.address.as_deref(), it.dynamic)),
@@ -47,19 +49,21 @@ fn unsupported(request: &Attach) -> Option<&'static str> {
     };
     let mut outcomes = source.iter().flat_map(|it| &it.outcomes).flat_map(|it| it.iter());
     if request.incomplete_unsettled || request.unsettled.as_ref().is_some_and(|it| !it.is_empty()) {
-        Some("Link recovery not supported")
+        Some(("Link recovery not supported", None))
     } else if request.rcv_settle_mode == ReceiverSettleMode::Second
         && request.snd_settle_mode != SenderSettleMode::Settled
     {
-        Some("rcv-settle-mode second not supported")
+        Some(("rcv-settle-mode second not supported", None))
     } else if is_dynamic {
-        Some(if request.role == Role::Sender { "Dynamic target not supported" } else { "Dynamic source not supported" })
+        let text =
+            if request.role == Role::Sender { "Dynamic target not supported" } else { "Dynamic source not supported" };
+        Some((text, Some(Restriction::DynamicTerminus)))
     } else if outcomes.any(|outcome| !OUTCOMES.contains(&outcome.as_str())) {
-        Some("Outcomes not supported: only accepted, rejected, released and modified are")
+        Some(("Outcomes not supported: only accepted, rejected, released and modified are", None))
     } else if address == Some(MANAGEMENT_ADDRESS) {
-        Some("Odradek does not model management links; declare queues, exchanges and bindings over AMQP 0-9-1")
+        Some(("Odradek does not model management links; declare queues, exchanges and bindings over AMQP 0-9-1", None))
     } else if source.iter().flat_map(|it| &it.filter).flatten().any(|(name, filter)| is_stream_filter(name, filter)) {
-        Some("Odradek does not model streams and their filters; attach without the filter")
+        Some(("Odradek does not model streams and their filters; attach without the filter", None))
     } else {
         None
     }
@@ -83,35 +87,35 @@ impl Operation {
         self.handle.with(|node| node.with_link(self.channel.id, input))
     }
 
-    async fn attach_publisher(&self, request: &Attach) -> Result<(), Error> {
+    async fn attach_publisher(&self, request: &Attach) -> Result<(), Refusal> {
         let target = target_of(request).ok_or_else(|| refused("target_required".into()))?;
         let address = target.address.as_deref().map(Address::of_target).transpose().map_err(refused)?;
         if let Some(address) = &address {
-            self.authorize(Access::Write, Resource::Exchange(address.route(None).0)).map_err(to_error)?;
+            self.authorize(Access::Write, Resource::Exchange(address.route(None).0))?;
             self.ensure_terminus(address, &target.durable).await?;
         }
         self.with_link(|link, state| *state = LinkState::Publisher(Publisher::accept(link, request, address)));
         Ok(())
     }
 
-    async fn attach_consumer(&self, request: &Attach) -> Result<(), Error> {
+    async fn attach_consumer(&self, request: &Attach) -> Result<(), Refusal> {
         let Source { address, durable, .. } =
             request.source.as_deref().ok_or_else(|| refused("source_required".into()))?;
         let address = address.as_deref().ok_or_else(|| refused("{bad_address,undefined}".into()))?;
         let address = Address::of_source(address).map_err(refused)?;
         let (Address::Queue(name) | Address::DeclaredQueue(name)) = &address else {
             let text = "Odradek does not model sources with an exchange; bind a queue, and use /queues/NAME";
-            return Err(error(AmqpError::NotImplemented, text));
+            return Err(error(AmqpError::NotImplemented, text).into());
         };
         self.ensure_terminus(&address, durable).await?;
-        self.authorize(Access::Read, Resource::Queue(name)).map_err(to_error)?;
+        self.authorize(Access::Read, Resource::Queue(name))?;
         self.subscribe_link(name, request).await
     }
 
-    async fn ensure_terminus(&self, address: &Address, durable: &TerminusDurability) -> Result<(), Error> {
+    async fn ensure_terminus(&self, address: &Address, durable: &TerminusDurability) -> Result<(), Refusal> {
         let result = match address {
             Address::DeclaredQueue(name) if name.len() > MAX_NAME_BYTES => {
-                return Err(refused(format!("a queue's name may have at most {MAX_NAME_BYTES} bytes")));
+                return Err(refused(format!("a queue's name may have at most {MAX_NAME_BYTES} bytes")).into());
             }
             Address::DeclaredQueue(name) => self.declare_if_missing(name, *durable != TerminusDurability::None).await,
             Address::Queue(name) => self.lookup(name).map(drop).ok_or_else(|| self.no_queue(name)),
@@ -119,14 +123,14 @@ impl Operation {
                 self.handle.with(|node| node.metadata.vhost(&self.vhost).check_publish(name))
             }
         };
-        result.map_err(to_error)
+        Ok(result?)
     }
 
     /// Tries until the queue has responded, or the link has ended.
-    async fn subscribe_link(&self, name: &str, request: &Attach) -> Result<(), Error> {
+    async fn subscribe_link(&self, name: &str, request: &Attach) -> Result<(), Refusal> {
         let attempts = &mut Attempts::default();
         loop {
-            let queue = self.find_accessible(name, attempts).await.map_err(to_error)?;
+            let queue = self.find_accessible(name, attempts).await?;
             let subscribed = self.with_link(|link, state| {
                 link.reset(state);
                 let (consumer, queue_is_down) = Consumer::subscribe(link, queue.clone(), request);

@@ -1,5 +1,6 @@
 //! A link's state, and the dispatch of its inputs.
 
+use amqp::Restriction;
 use amqp::v10::{AmqpError, Error, LinkId, Output, error};
 use amqp::v091::{Exception, ReplyCode};
 use trace::EventKind;
@@ -41,9 +42,11 @@ impl LinkContext<'_> {
         self.connection.core.detach(self.id, true, Some(error));
     }
 
-    /// Ends the link, or its session if a permission is missing, as RabbitMQ does.
-    pub fn refuse(&mut self, error: Error) {
-        if is_missing_permission(&error) { self.fail_session(error) } else { self.fail(error) }
+    pub fn refuse(&mut self, refusal: Refusal) {
+        match refusal {
+            Refusal::Link(error) => self.fail(error),
+            Refusal::Session(error) => self.fail_session(error),
+        }
     }
 
     pub fn authorizer(&self) -> Authorizer<'_> {
@@ -99,10 +102,27 @@ pub fn to_error(exception: Exception) -> Error {
     error(condition, exception.explanation)
 }
 
-/// An internal exchange has the same condition, but ends only the link.
-pub fn is_missing_permission(error: &Error) -> bool {
-    error.condition == AmqpError::UnauthorizedAccess.into()
-        && error.description.as_ref().is_some_and(|text| text.contains("' refused for user '"))
+/// The error for an attach or a transfer, by the part that it ends.
+pub enum Refusal {
+    /// Ends at most the link.
+    Link(Error),
+    /// A missing permission ends the session, as in RabbitMQ. An internal exchange has the same condition, but does not.
+    Session(Error),
+}
+
+impl From<Error> for Refusal {
+    fn from(error: Error) -> Refusal {
+        Refusal::Link(error)
+    }
+}
+
+impl From<Exception> for Refusal {
+    fn from(exception: Exception) -> Refusal {
+        match exception.restriction {
+            Some(Restriction::Permission) => Refusal::Session(to_error(exception)),
+            _ => Refusal::Link(to_error(exception)),
+        }
+    }
 }
 
 /// RabbitMQ describes no reason when a queue's deletion or failure ends a link.

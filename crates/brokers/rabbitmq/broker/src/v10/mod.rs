@@ -200,10 +200,11 @@ impl Node {
                 }
             }
             Output::Detached(id, _) => connection.links.remove(&id).into_iter().for_each(|it| self.remove_link(it)),
-            Output::ErrorSent { error, closes_connection } => {
+            Output::ErrorSent { error, closes_connection, restriction } => {
                 let condition = Name::new(&condition_name(&error.condition));
-                let text = with_remedy(&connection.refusal.take().or(error.description).unwrap_or_default());
-                self.ctx.emit_limit_of_error(connection.peer, &text);
+                let text = connection.refusal.take().or(error.description).unwrap_or_default();
+                let text = with_remedy(&text, restriction);
+                self.ctx.emit_limit_of_error(connection.peer, restriction);
                 self.ctx.emit(EventKind::AmqpError { peer: connection.peer, condition, closes_connection, text });
             }
             Output::Disconnect(reason) => {

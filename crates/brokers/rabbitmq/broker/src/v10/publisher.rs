@@ -9,7 +9,7 @@ use rabbitmq_metadata::Access;
 use super::address::Address;
 use super::confirms::{Confirms, Response};
 use super::convert::to_queue_message;
-use super::link::{LinkContext, is_missing_permission, queue_gone, to_error};
+use super::link::{LinkContext, Refusal, queue_gone};
 use crate::access::Resource;
 use crate::client::Notice;
 use crate::context::QueueId;
@@ -56,11 +56,11 @@ impl Publisher {
         };
         match self.publish(link, &message, (!delivery.is_settled).then_some(delivery.id)) {
             Ok(()) => {}
-            Err(error) if is_missing_permission(&error) => return link.fail_session(error),
-            Err(error) if self.address.is_none() && !delivery.is_settled => {
+            Err(Refusal::Session(error)) => return link.fail_session(error),
+            Err(Refusal::Link(error)) if self.address.is_none() && !delivery.is_settled => {
                 link.connection.core.settle(link.id, delivery.id, Outcome::Rejected(Rejected { error: Some(error) }));
             }
-            Err(error) => {
+            Err(Refusal::Link(error)) => {
                 link.connection.core.settle(link.id, delivery.id, Outcome::Released(Released {}));
                 link.fail(error);
             }
@@ -68,13 +68,18 @@ impl Publisher {
         self.grant_credit(link);
     }
 
-    fn publish(&mut self, link: &mut LinkContext, sections: &v10::Message, delivery: Option<u32>) -> Result<(), Error> {
+    fn publish(
+        &mut self,
+        link: &mut LinkContext,
+        sections: &v10::Message,
+        delivery: Option<u32>,
+    ) -> Result<(), Refusal> {
         let address = self.address.clone().map_or_else(|| address_in(sections), Ok)?;
         let (exchange, key) = address.route(sections.properties().subject.as_deref());
         let vhost = &link.connection.vhost;
         let (login, resource) = (&link.connection.login, Resource::Exchange(exchange));
-        link.authorizer().check(login, vhost, Access::Write, resource).map_err(to_error)?;
-        link.metadata.vhost(vhost).check_publish(exchange).map_err(to_error)?;
+        link.authorizer().check(login, vhost, Access::Write, resource)?;
+        link.metadata.vhost(vhost).check_publish(exchange)?;
         let (message, headers) = to_queue_message(exchange, key, sections)?;
         let queues = link.metadata.route(link.ctx, vhost, &message, headers.as_ref());
         if queues.is_empty() {

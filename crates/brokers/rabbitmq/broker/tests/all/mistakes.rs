@@ -172,3 +172,19 @@ fn deleting_a_missing_queue_or_binding_is_no_error() {
         assert_eq!(call(&mut channel, unbind).await, Method::QueueUnbindOk);
     });
 }
+
+#[test]
+fn the_log_adds_the_setting_of_a_limit_and_the_remedy_for_a_plugin_whatever_a_name_contains() {
+    Setup { nodes: 1, settings: &[("max_message_size", "3")], ..Setup::default() }.run(async |cluster| {
+        let misleading = bind("is larger than configured max size", "unknown exchange type 'x-");
+        for method in [misleading, exchange("y", "odd"), exchange("y", "x-delayed-message")] {
+            error_of(&mut cluster.channel(1).await, method).await;
+        }
+        let count = |part: &'static str| cluster.events(move |kind| format!("{kind:?}").contains(part)).len();
+        assert_eq!((count("plugins need --original"), count("max_message_size")), (1, 0));
+        let mut channel = cluster.channel(1).await;
+        channel.publish(ROOT, "", "q", false, &message(1000));
+        closing_error(cluster, &mut channel).await;
+        assert_eq!(count("max_message_size"), 1);
+    });
+}

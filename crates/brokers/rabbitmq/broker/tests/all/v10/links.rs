@@ -65,6 +65,7 @@ fn a_refused_attach_costs_only_its_link_and_is_recorded() {
         }
         let recorded = cluster.events(|kind| kind.name() == "AmqpError");
         assert_eq!(recorded.iter().filter(|event| event.node == trace::broker_name(1)).count(), cases.len());
+        assert_eq!(cluster.events(|kind| format!("{kind:?}").contains("declare the queue first")).len(), 1);
     });
 }
 
