@@ -41,7 +41,7 @@ pub fn main(embedded: Embedded) -> ExitCode {
         Ok(arguments) => arguments,
         // The message quotes arguments and files, so it is escaped like all other output.
         Err(error) if error.use_stderr() => {
-            errln!("{}", error.to_string().trim_end());
+            runner::progress::print_error(error.to_string().trim_end());
             return ExitCode::from(Status::BadInput as u8);
         }
         Err(help) => help.exit(),
@@ -55,7 +55,7 @@ pub fn main(embedded: Embedded) -> ExitCode {
             // A closed pipe (`odradek show ... | head`) is not an error. Commands whose exit status reports a result
             // write through `output::stdout`, which ignores it.
             if !error.is_broken_pipe() {
-                errln!("{error}");
+                runner::progress::print_error(&error);
             }
             ExitCode::from(error.status() as u8)
         }

@@ -1,4 +1,4 @@
-//! Defines a line of progress, as the program reports it to the app.
+//! Defines the lines of progress and the errors, as the program reports them to the app.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,4 +9,11 @@ pub struct ProgressLine {
     pub progress: String,
     /// The finished share of a single run, from 0 to 1.
     pub fraction: Option<f32>,
+}
+
+/// An error of a command.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ErrorLine {
+    /// The whole message, with its help.
+    pub error: String,
 }

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
 use plan::Plan;
-use results::ProgressLine;
+use results::{ErrorLine, ProgressLine};
 
 use crate::Reached;
 
@@ -13,13 +13,22 @@ use crate::Reached;
 const DEFAULT_INTERVAL_SECONDS: u64 = 10;
 /// Overrides the interval. The visualizer shortens it and shows the last line.
 const INTERVAL_ENV: &str = "ODRADEK_PROGRESS_SECONDS";
-/// If set, each line is a [`ProgressLine`] as JSON.
+/// If set, each line is a [`ProgressLine`] as JSON, and each error an [`ErrorLine`].
 const JSON_ENV: &str = "ODRADEK_PROGRESS_JSON";
 
 /// Returns the interval between plain progress lines.
 pub fn interval() -> Duration {
     let configured = std::env::var(INTERVAL_ENV).ok().and_then(|seconds| seconds.parse().ok());
     Duration::from_secs(configured.unwrap_or(DEFAULT_INTERVAL_SECONDS))
+}
+
+/// Prints an error for which a command fails.
+pub fn print_error(error: impl std::fmt::Display) {
+    if std::env::var_os(JSON_ENV).is_some() {
+        errln!("{}", serde_json::json!(ErrorLine { error: state::printable(&error.to_string()) }));
+    } else {
+        errln!("{error}");
+    }
 }
 
 fn bar(length: u64, template: &str) -> Option<ProgressBar> {

@@ -40,7 +40,7 @@ pub fn scenarios(arguments: &Scenarios) -> Result<Status, CliError> {
         match input::scenario(&file, &Changes::default(), None) {
             Ok(scenario) => own.push((file.display().to_string(), scenario.intent().to_owned())),
             Err(error) => {
-                errln!("{error}");
+                runner::progress::print_error(&error);
                 status = Status::BadInput;
             }
         }

@@ -20,7 +20,7 @@ impl FileStatuses {
             Ok(status) => status,
             Err(error) if error.is_broken_pipe() => return Err(error),
             Err(error) => {
-                errln!("{error}");
+                runner::progress::print_error(&error);
                 error.status()
             }
         };

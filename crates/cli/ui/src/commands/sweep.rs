@@ -143,7 +143,7 @@ pub(super) fn load<'a>(arguments: &Sweep, files: &'a [PathBuf]) -> Result<Loaded
             Ok(variants) => scenarios.extend(variants.into_iter().map(|scenario| (path.as_path(), scenario))),
             Err(error) if is_named => return Err(error),
             Err(error) => {
-                errln!("{error}");
+                runner::progress::print_error(&error);
                 invalid.push(path.as_path());
             }
         }

@@ -221,19 +221,23 @@ fn paint_labels(scene: &Scene, painter: &egui::Painter, nodes: &[(&RingNode, Pos
     let faults = Faults::of(model, state, &names);
     let leadership = (scene.panels().selected_leader)(scene);
     for ((node, at), mut bottom) in nodes.iter().zip(bottoms) {
+        if !node.named {
+            continue;
+        }
         let described = describe_node(model, state, time, &faults, node.name);
         let leads = leadership.clone().filter(|(leader, _)| *leader == node.name && node.up).map(|(_, text)| text);
-        if leads.is_some() && node.named {
+        if leads.is_some() {
             crown(painter, *at - Vec2::Y * (node.radius + 6.0), 11.0, true, tokens.text);
         }
-        let notes = Notes { trouble: described.trouble, leads, role: described.role, may_role_be_below: true };
+        let notes =
+            Notes { trouble: described.trouble.clone(), leads, role: described.role.clone(), may_role_be_below: true };
         let notes = (scene.panels().trim_notes)(node, notes);
         let notes = [
-            (notes.trouble, tokens.fault, true),
-            (notes.leads, tokens.text, true),
-            (notes.role, tokens.muted, notes.may_role_be_below),
+            (notes.trouble.as_ref().map(|text| described.with_duration(text)), notes.trouble, tokens.fault, true),
+            (None, notes.leads, tokens.text, true),
+            (None, notes.role, tokens.muted, notes.may_role_be_below),
         ];
-        for (text, colour, may_be_below) in notes.into_iter().filter(|_| node.named) {
+        for (longer, text, colour, may_be_below) in notes {
             let reach = Vec2::X * (node.radius * 1.5 + 3.0);
             let spots = [
                 (Pos2::new(at.x, bottom), Align2::CENTER_TOP),
@@ -244,20 +248,12 @@ fn paint_labels(scene: &Scene, painter: &egui::Painter, nodes: &[(&RingNode, Pos
             let is_below = may_be_below && node.role != NodeRole::Client;
             let note = text.and_then(|text| {
                 let mut paint = |text: &str| labels.paint(text, colour, &spots[usize::from(!is_below)..]);
-                let whole = if node.role == NodeRole::Client { None } else { paint(&text) };
-                whole.or_else(|| paint(without_duration(&text)))
+                let whole = if node.role == NodeRole::Client { None } else { longer.and_then(|it| paint(&it)) };
+                whole.or_else(|| paint(&text))
             });
             bottom = note.map_or(bottom, |note| note.bottom().max(bottom));
         }
     }
-}
-
-/// Shortens `crashed 4 s ago` to `crashed`, and `paused for 4 s` to `paused`.
-fn without_duration(trouble: &str) -> &str {
-    if !trouble.ends_with(" s ago") && !trouble.ends_with(" s") {
-        return trouble;
-    }
-    trouble.split(|letter: char| letter.is_ascii_digit()).next().unwrap_or(trouble).trim_end().trim_end_matches(" for")
 }
 
 /// Paints labels so that none covers a node or another label.

@@ -7,7 +7,7 @@ use std::sync::mpsc::{Receiver, channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use results::ProgressLine;
+use results::{ErrorLine, ProgressLine};
 
 use super::{FinishedRun, Job};
 
@@ -28,6 +28,8 @@ pub struct Running {
     pub answer: Option<String>,
     /// The last report of progress.
     progress: Option<ProgressLine>,
+    /// The errors that the program has reported.
+    reported_errors: Vec<String>,
     /// The other lines of standard error.
     stderr_lines: Vec<String>,
     started_at: Instant,
@@ -68,6 +70,7 @@ impl Running {
             ran: Vec::new(),
             answer: None,
             progress: None,
+            reported_errors: Vec::new(),
             stderr_lines: Vec::new(),
             started_at: Instant::now(),
             child,
@@ -87,9 +90,12 @@ impl Running {
     }
 
     fn handle_error_line(&mut self, line: String) {
-        match serde_json::from_str(&line) {
-            Ok(progress) => self.progress = Some(progress),
-            Err(_) => self.stderr_lines.push(line),
+        if let Ok(progress) = serde_json::from_str(&line) {
+            self.progress = Some(progress);
+        } else if let Ok(ErrorLine { error }) = serde_json::from_str(&line) {
+            self.reported_errors.push(error);
+        } else {
+            self.stderr_lines.push(line);
         }
     }
 
@@ -117,9 +123,9 @@ impl Running {
         // Both channels close when the process exits.
         self.lines.iter().collect::<Vec<_>>().into_iter().for_each(|line| self.handle_line(line));
         self.errors.iter().collect::<Vec<_>>().into_iter().for_each(|line| self.handle_error_line(line));
-        // Skip the warnings before the error.
-        let first = self.stderr_lines.iter().position(|line| line.starts_with("error:")).unwrap_or(0);
-        let error_text = self.stderr_lines[first..].join("\n").trim().to_owned();
+        // A panic reports no error, and has only its text.
+        let lines = if self.reported_errors.is_empty() { &self.stderr_lines } else { &self.reported_errors };
+        let error_text = lines.join("\n").trim().to_owned();
         // Exit status 1 means that a run failed, which is a valid result.
         Some(match status.code() {
             Some(0 | 1) if !self.ran.is_empty() => Ok(()),

@@ -60,7 +60,7 @@ impl Builder<'_> {
         let mut line = self.line(header.inset(CHIP_INSET + CROWN_WIDTH, 9.0));
         line.elided(node.name.as_str(), TITLE, Align::Left, Tone::Broker(node.name));
         if let Some((text, tone)) = trouble(node) {
-            line.phrase(text, SMALL, Align::Right, tone);
+            line.phrase_about(node, text, SMALL, Align::Right, tone);
         }
         line.whole(node.role.as_deref().unwrap_or(""), SMALL, Align::Left, Tone::Text);
         let icon = Some(point(rect.left + CHIP_INSET + 12.0, header.centre().y));

@@ -108,7 +108,7 @@ pub(super) fn trouble(node: &Node) -> Option<(&str, Tone)> {
 /// The name, the role and the trouble of a node, such as `broker-1: controller, up`.
 pub(super) fn describe(node: &Node) -> String {
     let role = node.role.as_ref().map_or(String::new(), |role| format!("{role}, "));
-    format!("{}: {role}{}", node.name, trouble(node).map_or("up", |(text, _)| text))
+    format!("{}: {role}{}", node.name, node.with_duration(trouble(node).map_or("up", |(text, _)| text)))
 }
 
 /// The colour of a node's name.

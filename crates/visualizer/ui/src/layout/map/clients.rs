@@ -100,6 +100,14 @@ impl Group<'_> {
         if self.members.iter().all(|client| client.node.status == first) { first } else { Status::Up }
     }
 
+    /// Appends the duration of a single member's trouble.
+    fn with_duration(&self, trouble: &str) -> String {
+        match &self.members[..] {
+            [only] => only.node.with_duration(trouble),
+            _ => trouble.to_owned(),
+        }
+    }
+
     fn trouble(&self) -> Option<(String, Tone)> {
         let troubles = self.members.iter().filter_map(|client| trouble(&client.node));
         if self.members.len() == 1 || self.status() == Status::Absent {
@@ -169,14 +177,16 @@ impl<'a> Builder<'a> {
         let mut line = self.line(rect.inset(7.0, 4.0).band(middle + 1.0, 15.0));
         match (&trouble, &wait) {
             (Some((text, tone)), _) if status != Status::Up || wait.is_none() => {
-                line.phrase(text, SMALL, Align::Left, *tone)
+                line.whole(&group.with_duration(text), SMALL, Align::Left, *tone)
+                    || line.phrase(text, SMALL, Align::Left, *tone)
             }
             (_, Some((text, time))) => {
-                let choices = [format!("{text}, {time}"), (*text).to_owned(), format!("waits {time}"), "waits".into()];
+                let choices = |time: &str| {
+                    [format!("{text}, {time}"), (*text).to_owned(), format!("waits {time}"), "waits".into()]
+                };
                 // The widest time decides, so that the wording stays while the time grows.
-                let fits = |text: &&String| text_width(&text.replace(time, "00.0 s"), SMALL) <= line.width();
-                let choice = choices.iter().find(fits).unwrap_or(&choices[3]);
-                line.phrase(choice, SMALL, Align::Left, Tone::Waiting)
+                let index = choices("00.0 s").iter().position(|text| text_width(text, SMALL) <= line.width());
+                line.phrase(&choices(time)[index.unwrap_or(3)], SMALL, Align::Left, Tone::Waiting)
             }
             _ => line.phrase(&activity, SMALL, Align::Left, Tone::Muted),
         };
@@ -185,7 +195,8 @@ impl<'a> Builder<'a> {
         let backlog = self.add_backlog(group, rect, column, is_troubled);
         let is_waiting = wait.is_some();
         let wait = wait.map(|(text, time)| format!("{text}, {time}"));
-        let parts = [trouble.map(|(text, _)| text), wait, (!is_troubled).then_some(activity), backlog];
+        let parts =
+            [trouble.map(|(text, _)| group.with_duration(&text)), wait, (!is_troubled).then_some(activity), backlog];
         let description = format!("{}: {}", group.name, parts.into_iter().flatten().collect::<Vec<_>>().join(", "));
         let icon = has_icon.then(|| point(rect.left + 12.0, title.centre().y));
         let card = Card { status, icon, is_waiting, ..Card::new(rect, group.subject, description) };

@@ -72,7 +72,13 @@ impl Builder<'_> {
         self.line(first).whole(title, size, Align::Centre, on_tile(name_tone(node.status, Tone::Broker(node.name))));
         if has_two_lines {
             let (second, tone) = second;
-            self.line(text.band(rect.height() / 2.0 + 0.5, 14.0)).phrase(second, SMALL, Align::Centre, on_tile(tone));
+            self.line(text.band(rect.height() / 2.0 + 0.5, 14.0)).phrase_about(
+                node,
+                second,
+                SMALL,
+                Align::Centre,
+                on_tile(tone),
+            );
         }
         let description = format!("{}, {leads}", describe(node));
         let icon = (node.status != Status::Up).then(|| point(rect.right - 4.0, rect.top + 4.0));

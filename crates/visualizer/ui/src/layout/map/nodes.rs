@@ -37,7 +37,7 @@ impl Builder<'_> {
         let mut line = self.line(rect.inset(23.0, 7.0));
         line.elided(name.as_str(), BODY, Align::Left, name_tone(status, Tone::Text));
         if let Some((text, tone)) = trouble(node).or(role) {
-            line.phrase(text, SMALL, Align::Right, tone);
+            line.phrase_about(node, text, SMALL, Align::Right, tone);
         }
         let icon = Some(point(rect.left + 12.0, rect.centre().y));
         let description = describe(node);

@@ -14,7 +14,7 @@ fn channel() -> Channel {
 }
 
 fn node(name: &str) -> Node {
-    Node { name: Name::new(name), status: Status::Up, role: None, trouble: None }
+    Node { name: Name::new(name), status: Status::Up, role: None, trouble: None, duration: None }
 }
 
 fn client(service: &str, index: usize) -> Client {
@@ -64,7 +64,8 @@ fn add_trouble(content: &mut MapContent) {
         (client.backlog, client.wait) = (1_234_567, Some(("waits for a-long-topic-name/117".into(), 123 * SECOND)));
     }
     for broker in &mut content.brokers {
-        (broker.node.role, broker.node.trouble) = (Some("metadata leader".into()), Some("crashed 40 s ago".into()));
+        (broker.node.role, broker.node.trouble) = (Some("metadata leader".into()), Some("crashed".into()));
+        broker.node.duration = Some("40 s ago".into());
         broker.node.status = Status::Down;
         let nodes = (broker.node.name, "zk-1".into());
         content.cuts.push(Cut { nodes, text: "cut one way", is_blocked: true });

@@ -2,6 +2,7 @@
 //!
 //! Widths are an upper bound for the built-in font, so the layout is the same with and without a window.
 
+use super::content::Node;
 use super::geometry::Rect;
 use super::shapes::Tone;
 
@@ -134,12 +135,15 @@ impl<'a> Line<'a> {
         elide(text, size, self.width()).is_some_and(|text| self.whole(&text, size, align, tone))
     }
 
-    /// Adds as many leading words of `text` as make sense and fit: all, those before a comma or a number, or the first.
+    /// Adds all of `text` if that fits, and else the words before a comma, elided if necessary.
     pub fn phrase(&mut self, text: &str, size: f32, align: Align, tone: Tone) -> bool {
-        let clause = text.split([',', ';']).next().unwrap_or(text);
-        let before_time = clause.strip_suffix(" ago").and_then(|rest| rest.split(|c: char| c.is_ascii_digit()).next());
-        let choices = [text, clause, before_time.unwrap_or(clause).trim_end()];
-        choices.iter().any(|text| self.whole(text, size, align, tone))
-            || (self.width() > MIN_ELIDED_PHRASE && self.elided(choices[2], size, align, tone))
+        let clause = text.split([',', ';']).next().unwrap_or(text).trim_end();
+        [text, clause].iter().any(|text| self.whole(text, size, align, tone))
+            || (self.width() > MIN_ELIDED_PHRASE && self.elided(clause, size, align, tone))
+    }
+
+    /// Like [`Self::phrase`] for a text about `node`, with the duration of the node's trouble if that fits too.
+    pub fn phrase_about(&mut self, node: &Node, text: &str, size: f32, align: Align, tone: Tone) -> bool {
+        self.whole(&node.with_duration(text), size, align, tone) || self.phrase(text, size, align, tone)
     }
 }

@@ -68,11 +68,10 @@ pub(crate) fn describe_node(model: &Model, state: &ClusterState, time: u64, faul
         None => model.header().dropped > 0,
     };
     let (status, trouble) = match state.nodes.get(&name) {
-        Some(process) if process.paused => (Status::Paused, Some(format!("paused for {} s", elapsed(process)))),
+        Some(process) if process.paused => (Status::Paused, Some("paused".to_owned())),
         Some(process) if !process.up && process.stopped.is_some() => {
             match describe_stop(model, state, name, process, own_faults()) {
-                Some(stop) if elapsed(process) == 0 => (Status::Down, Some(stop.to_owned())),
-                Some(stop) => (Status::Down, Some(format!("{stop} {} s ago", elapsed(process)))),
+                Some(stop) => (Status::Down, Some(stop.to_owned())),
                 None => (Status::Absent, None),
             }
         }
@@ -82,11 +81,17 @@ pub(crate) fn describe_node(model: &Model, state: &ClusterState, time: u64, faul
             (Status::Up, (model.layouts().node_trouble)(state, name).or_else(|| own_faults().find_map(describe_fault)))
         }
     };
+    let duration = match (status, state.nodes.get(&name).map(elapsed)) {
+        (Status::Paused, Some(seconds)) => Some(format!("for {seconds} s")),
+        (Status::Down, Some(seconds @ 1..)) => Some(format!("{seconds} s ago")),
+        _ => None,
+    };
     let role = match model.traffic().outside_groups.get(&name) {
         Some(group) => super::kafka::group_role(state, *group),
         None => (model.layouts().node_role)(state, name),
     };
-    Node { name, status, role: role.filter(|_| !matches!(status, Status::Down | Status::Absent)), trouble }
+    let role = if matches!(status, Status::Down | Status::Absent) { None } else { role };
+    Node { name, status, role, trouble, duration }
 }
 
 /// Describes the end of a process, unless it ended normally.

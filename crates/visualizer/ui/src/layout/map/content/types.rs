@@ -62,8 +62,20 @@ pub struct Node {
     pub status: Status,
     /// The node's role in the cluster, such as `controller`, `primary`, `standby` or `lock: broker-1`.
     pub role: Option<String>,
-    /// The node's fault or alarm in a few words, such as `crashed 4 s ago`, `cut off` or `disk full`.
+    /// The node's fault or alarm in a few words, such as `crashed`, `cut off` or `disk full`.
     pub trouble: Option<String>,
+    /// The time that follows the trouble where there is room, such as `4 s ago` or `for 4 s`.
+    pub duration: Option<String>,
+}
+
+impl Node {
+    /// Appends [`Node::duration`] to the words for the node's trouble.
+    pub fn with_duration(&self, trouble: &str) -> String {
+        match &self.duration {
+            Some(duration) => format!("{trouble} {duration}"),
+            None => trouble.to_owned(),
+        }
+    }
 }
 
 /// A broker with its partitions or queues.
