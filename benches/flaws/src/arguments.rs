@@ -36,7 +36,7 @@ pub struct Arguments {
     /// Stop a run after this much real time and report it as hung.
     #[arg(long, value_name = "TIME", value_parser = duration, default_value = "120s")]
     pub timeout: Duration,
-    /// How many smaller runs to try at most when shrinking a failure. 0 turns shrinking off.
+    /// The largest number of smaller runs to try when shrinking a failure. 0 turns shrinking off.
     #[arg(long, value_name = "N", default_value_t = 400)]
     pub attempts: usize,
     /// The folder that holds chaos/*.toml, search/*.toml and flaws/NAME.toml.

@@ -89,6 +89,8 @@ pub struct FateRow {
     pub topic: Name,
     /// The group, or the consumer without one. For a queue, the names of its consumers, separated by commas.
     pub reader: Name,
+    /// The names of which [`FateRow::reader`] consists. Empty for a queue without a consumer.
+    pub readers: Vec<Name>,
     /// Whether the reader is a group.
     pub is_group: bool,
     /// The number of acknowledged records.
@@ -97,11 +99,6 @@ pub struct FateRow {
     pub counts: Map<Fate, u64>,
     /// The causes of the fates that need an explanation.
     pub causes: Vec<FateCause>,
-}
-
-impl FateRow {
-    /// The reader of a queue that nothing consumes, such as one for dead letters.
-    pub const NO_CONSUMER: &str = "no consumer";
 }
 
 /// The common cause of a fate for some of a topic's records.

@@ -16,8 +16,8 @@ pub use self::checks::{CheckKind, CheckRecord, CheckResult, Checks, Conclusion, 
 pub use self::flows::{Behaviour, FlowHarm, FlowRecord, OutputShape};
 pub use self::measures::Measures;
 pub use self::run::{
-    EXPECTED_VIOLATION, ErrorRecord, ExemptionRecord, FateRecord, GroupRecord, OracleRecord, OriginalRecord,
-    Percentiles, Records, RunRecord, Verdict, ViolationRecord,
+    ErrorRecord, ExemptionRecord, FateRecord, GroupRecord, OracleRecord, OriginalRecord, Percentiles, Records,
+    RunRecord, Verdict, ViolationRecord,
 };
 pub use self::services::{Activity, ServiceRow};
 pub use self::warning::Warning;

@@ -6,9 +6,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::checks::{CheckKind, CheckRecord, Checks, Conclusion};
 
-/// The beginning of the reason of a run that passes with an expected violation.
-pub const EXPECTED_VIOLATION: &str = "PASS: the expected violation was found";
-
 /// The overall result of a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -291,19 +288,6 @@ impl RunRecord {
     /// The first fault that had to hit something and did not.
     pub fn missed_fault(&self) -> Option<&CheckRecord> {
         self.checks.missing().find(|check| check.kind == CheckKind::Fault)
-    }
-
-    /// The verdict for display: [`RunRecord::reason`], except that a run that passes with an expected loss states the
-    /// loss.
-    pub fn verdict_line(&self) -> String {
-        let Records { acked, lost, .. } = self.records;
-        let expected: sorted::Set<&str> = self.violations.iter().map(|it| it.oracle.as_str()).collect();
-        // The reason of a run on a queue broker states the loss already.
-        if !self.reason.starts_with(EXPECTED_VIOLATION) || lost == 0 || expected.is_empty() {
-            return self.reason.clone();
-        }
-        let oracles = expected.into_iter().collect::<Vec<_>>().join(", ");
-        format!("PASS: {lost} of {acked} acknowledged records lost, as the scenario expects ({oracles})")
     }
 
     /// The known mistake behind the violation with this signature.

@@ -146,7 +146,10 @@ async fn supervise(host: Host, mut stop: LocalBoxFuture<EventId>, world: RealWor
                 return wait_for_exit().await;
             }
         }
-        let Some(after) = real.plan.machines().restart.filter(|_| trace::broker_id(name).is_some()) else { return };
+        if trace::broker_id(name).is_none() {
+            return;
+        }
+        let Some(after) = real.plan.machines().restart else { return };
         host.sleep(Duration::from_nanos(after.nanos())).await;
     }
 }

@@ -27,13 +27,13 @@ mod tls;
 mod unserved;
 mod warnings;
 
-use std::cell::{OnceCell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::io;
 use std::rc::Rc;
 
 use flows::inventory::Inventory;
 use harness::conclude::{Abort, Recording};
-use harness::context::{Processes, Refusal, RunContext, RunState};
+use harness::context::{Processes, Refusal, RunContext};
 use harness::services::user::UserServices;
 use harness::topology::service_of;
 use host::Host;
@@ -77,6 +77,8 @@ pub(crate) struct Programs {
     inspector: inspection::Inspector,
     /// The provisional queue whose declaration by a program has ended the run.
     pub conflicting_queue: RefCell<Option<String>>,
+    /// The node whose failure has ended the run.
+    failed_node: Cell<Option<Name>>,
     /// The number of refused requests, by stub, fact and status.
     refused_requests: RefCell<Map<(Name, Name, u16), u64>>,
 }
@@ -228,14 +230,17 @@ pub fn on_unreadable(run: &RunContext, host: &Host, frame: &str, cause: EventId)
 }
 
 /// Ends the run because of a node's failure, which `event` shows. An earlier reason stays.
-fn abort(state: &RunState, node: Name, event: EventId, failure: Failure) {
-    _ = state.abort.set(match failure {
+fn abort(run: &RunContext, node: Name, event: EventId, failure: Failure) {
+    let abort = match failure {
         Failure::Start(error) => Abort::BadInput(error),
         Failure::Run { severity: Severity::Error, message, .. } => Abort::Error(message),
         Failure::Run { severity: Severity::Violation, problem, message } => {
             Abort::Violation { node, event, problem, message }
         }
-    });
+    };
+    if run.state.abort.set(abort).is_ok() {
+        run.programs().failed_node.set(Some(node));
+    }
 }
 
 /// The results of a run that only its programs have.
@@ -255,6 +260,7 @@ impl ProgramResults {
     pub fn take(run @ RunContext { plan, state, .. }: &RunContext, recording: &Recording) -> ProgramResults {
         let (mut log, mut inventory) = (run.programs().log.take(), state.inventory.take());
         log.lacks_confirms = recording.unconfirmed_publishers().any(|service| plan.program(service).is_some());
+        log.failed_node = run.programs().failed_node.get().map(|node| node.to_string());
         log.steps.clone_from(&recording.steps);
         log.peers =
             state.steps.peers.take().iter().map(|(service, peer)| (service.to_string(), peer.to_string())).collect();

@@ -373,6 +373,6 @@ impl Node {
                 }
             }
         };
-        crate::abort(&run.state, self.name, event, failure);
+        crate::abort(run, self.name, event, failure);
     }
 }

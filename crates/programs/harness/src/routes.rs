@@ -256,7 +256,10 @@ fn balance(RunContext { world, state, .. }: &RunContext, listener: &Listener, tu
 /// reads the same hosts in a run that adds an instance, and shares its boot with the other runs.
 fn with_spare_instances(plan: &Plan) -> Vec<String> {
     const LISTED_INSTANCES: usize = 4;
-    let services = plan.programs().filter(|_| plan.phases.restart_grid.is_some()).map(|program| &program.service);
+    if plan.phases.restart_grid.is_none() {
+        return plan.nodes();
+    }
+    let services = plan.programs().map(|program| &program.service);
     let spare = services.flat_map(|service| (0..LISTED_INSTANCES).map(move |index| format!("{service}-{index}")));
     spare.chain(plan.nodes()).collect()
 }

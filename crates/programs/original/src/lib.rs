@@ -40,6 +40,8 @@ pub struct Prepared {
     pub plan: Plan,
     /// Creates the original of a run.
     pub new: NewOriginal,
+    /// The version with which the run begins, such as `4.3.2`.
+    pub version: String,
     /// The releases, and the checks that were removed.
     pub record: OriginalRecord,
     /// The scenario's own checks that were removed, each with the reason.
@@ -84,10 +86,11 @@ pub fn prepare(plan: &Plan, train: Train<'_>) -> Result<Option<Prepared>, String
             folders.push((release.clone(), location::find(plan.system(), release)?));
         }
     }
-    let (new, releases) = product.prepare(plan, &folders, train)?;
+    let (new, versions) = product.prepare(plan, &folders, train)?;
+    let releases = versions.iter().map(|version| format!("{} {version}", plan.system().title())).collect();
     let adapt::Adapted { plan, oracles, unchecked, marks } = adapt::remove_unobservable_checks(plan, product);
     let mut record = OriginalRecord { releases, ..OriginalRecord::default() };
     let conditions = unchecked.iter().map(|(check, _)| check.clone()).filter(|check| !oracles.contains(check));
     record.unchecked = conditions.chain(oracles.clone()).chain(marks).collect();
-    Ok(Some(Prepared { plan, new, record, unchecked }))
+    Ok(Some(Prepared { plan, new, version: versions[0].clone(), record, unchecked }))
 }

@@ -18,7 +18,7 @@ pub trait Product: Sync {
     /// The source of the releases, and the files by which one is recognised.
     fn distribution(&self) -> &'static Distribution;
 
-    /// Checks that the releases can run the plan, and fills the cache. Also returns the title of each release.
+    /// Checks that the releases can run the plan, and fills the cache. Also returns the version of each release.
     ///
     /// # Errors
     /// The reason, and a line with `help:`.

@@ -101,6 +101,9 @@ pub struct ProgramLog {
     /// Each service with each node that it has exchanged bytes with, from the start of chaos on.
     #[serde(skip)]
     pub peers: Vec<(String, String)>,
+    /// The node whose failure has ended the run.
+    #[serde(skip)]
+    pub failed_node: Option<String>,
     /// Whether a program published a message without asking for a confirm.
     #[serde(skip)]
     pub lacks_confirms: bool,

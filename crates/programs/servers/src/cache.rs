@@ -50,12 +50,12 @@ impl Cache {
     ///
     /// # Errors
     /// Those of `build`, and if there is no writable folder.
-    pub fn get_or_build(
+    pub fn get_or_build<E: From<String>>(
         &self,
         key: &str,
         dir: &Path,
-        build: impl FnOnce(&Path) -> Result<Inputs, String>,
-    ) -> Result<InitialData, String> {
+        build: impl FnOnce(&Path) -> Result<Inputs, E>,
+    ) -> Result<InitialData, E> {
         let key = hash(key.as_bytes());
         let initial = |entry: &Path, inputs: &Inputs, root| InitialData {
             data: entry.join(DATA),
@@ -139,7 +139,7 @@ mod tests {
                 fs::create_dir(data).unwrap();
                 let names = [if dir.join("schema").exists() { "schema" } else { "schema?" }, "migrations/"];
                 let used = names.map(|name| Input { name: name.into(), state: path_state(&dir, name), is_own: true });
-                Ok(Inputs::record(&dir, used.into(), SystemTime::now()))
+                Ok::<_, String>(Inputs::record(&dir, used.into(), SystemTime::now()))
             };
             assert!(cache.get_or_build(key, &dir, build).unwrap().data.is_dir());
             builds.get()
@@ -151,7 +151,7 @@ mod tests {
         assert_eq!([get("a"), get("a"), get("b")], [1, 1, 2]);
         let changes = [("schema", "1"), ("schema", "2"), ("schema", "1"), ("other", ""), ("migrations/2", "")];
         assert_eq!(changes.map(|(name, text)| write_and_get(name, text)), [3, 4, 4, 4, 5]);
-        assert!(cache.get_or_build("c", &dir, |_| Err("failed".into())).is_err());
+        assert!(cache.get_or_build("c", &dir, |_| Err("failed".to_owned())).is_err());
         assert_eq!(fs::read_dir(root.path().join("cache")).unwrap().count(), 5);
     }
 }

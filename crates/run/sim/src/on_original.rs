@@ -1,7 +1,7 @@
 //! Prepares the original broker of a plan, which may take a simulation of its own.
 
 use original::{NewOriginal, Prepared};
-use outcome::{OriginalRecord, Verdict};
+use outcome::Verdict;
 use plan::Plan;
 
 use crate::retry::repeat;
@@ -9,13 +9,13 @@ use crate::simulated::simulate;
 use crate::{Outcome, RunError, RunRequest};
 
 /// Checks that the plan's original broker can run it, and fills the cache for that release. Every run does this too, so
-/// a caller needs it only to get the errors early, or before it starts several runs at once. Returns what the run's record
-/// will say of the original, or `None` for a plan on the built-in brokers.
+/// a caller needs it only to get the errors early, or before it starts several runs at once. Returns the version with
+/// which the run begins, or `None` for a plan on the built-in brokers.
 ///
 /// # Errors
 /// [`RunError::Program`] if the release or its runtime is missing, or does not fit the plan.
-pub fn prepare_original(plan: &Plan) -> Result<Option<OriginalRecord>, RunError> {
-    Ok(prepare(plan)?.map(|prepared| prepared.record))
+pub fn prepare_original(plan: &Plan) -> Result<Option<String>, RunError> {
+    Ok(prepare(plan)?.map(|prepared| prepared.version))
 }
 
 /// `None` for a plan on the built-in brokers.

@@ -52,7 +52,8 @@ impl Aggregate {
         let name = line.name();
         self.overall.add(line);
         let renamed = line.name_is_taken.then(|| RunRecord { scenario: line.scenario(), ..line.record.clone() });
-        self.rows.add(renamed.as_ref().unwrap_or(&line.record), line.system(), line.measures.as_ref());
+        let arguments = format!("run {}", line.run_arguments());
+        self.rows.add(renamed.as_ref().unwrap_or(&line.record), arguments, line.system(), line.measures.as_ref());
         if line.same == Some(false) {
             let option = line.guided.as_ref().map(|guided| guided.option.clone()).unwrap_or_default();
             self.mismatches.insert((name.clone(), line.record.seed, option, line.key));

@@ -20,7 +20,10 @@ impl Avro {
         match framing::split_single_object(body) {
             Some((fingerprint, datum)) if fingerprint == self.crc => self.decode(datum),
             // The body is of another schema, unless it is a datum that happens to begin with the marker.
-            Some(_) => Decoded::with(|floats| self.read(&mut body, floats)).filter(|_| body.is_empty()),
+            Some(_) => {
+                let decoded = Decoded::with(|floats| self.read(&mut body, floats))?;
+                if body.is_empty() { Some(decoded) } else { None }
+            }
             None if framing::is_container(body) => framing::decode_container(body),
             None => self.decode(body),
         }

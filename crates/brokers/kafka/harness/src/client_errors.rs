@@ -132,18 +132,6 @@ fn only<T: PartialEq>(mut items: impl Iterator<Item = T>) -> Option<T> {
     items.next().filter(|first| items.all(|other| other == *first))
 }
 
-/// Adds the responsible setting, if known, to an error of topic creation.
-pub(crate) fn setup_error(plan: &Plan, error: &str) -> String {
-    let brokers = 1..=plan.machines().brokers;
-    let without_rack = brokers.clone().filter(|id| plan.machines().rack(*id).is_none()).count();
-    // With ZooKeeper, Kafka has no error code for this refusal.
-    let is_placement = ["UNKNOWN_SERVER_ERROR", "INVALID_REPLICATION_FACTOR"].iter().any(|name| error.contains(name));
-    if (1..brokers.count()).contains(&without_rack) && is_placement {
-        return format!("{error} (not all brokers have rack information: set broker.rack on all brokers or on none)");
-    }
-    error.to_owned()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

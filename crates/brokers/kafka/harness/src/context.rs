@@ -98,10 +98,11 @@ pub(super) fn context(plan: &Plan) -> Context {
         verifies_transactions: brokers.iter().all(|it| it.boolean("transaction.partition.verification.enable")),
         flush_every_message: brokers.iter().all(|config| config.integer("log.flush.interval.messages") == 1),
         kraft: plan.machines().controllers > 0,
-        combined: (1..=plan.machines().controllers)
-            .filter(|_| plan.machines().combined)
-            .map(|id| trace::broker_name(id as i32))
-            .collect(),
+        combined: if plan.machines().combined {
+            (1..=plan.machines().controllers).map(|id| trace::broker_name(id as i32)).collect()
+        } else {
+            Default::default()
+        },
         lone_commits: brokers.iter().any(|config| config.integer("offsets.commit.required.acks") != -1),
         producer_id_expiration_ns: expirations.min().unwrap_or(0),
         allow: plan.expect.allow.iter().cloned().collect::<Set<_>>(),

@@ -25,7 +25,8 @@ pub fn add_cluster(RunContext { world, plan, state, shutdowns, .. }: &RunContext
         let config = member_config(plan, id, members.clone());
         world.add_node(&format!("zk-{id}"), move |host| Box::pin(zookeeper::run_member(host, config.clone())));
     }
-    for id in (1..=plan.machines().controllers).filter(|_| !plan.machines().combined) {
+    let dedicated_controllers = if plan.machines().combined { 0 } else { plan.machines().controllers };
+    for id in 1..=dedicated_controllers {
         let config = controller_config(plan, id);
         world.add_node(&format!("controller-{id}"), move |host| broker::run_controller_node(host, config.clone()));
     }

@@ -114,7 +114,10 @@ fn describe_lack_of_brokers(needed: &str, view: &View<'_>) -> Option<String> {
 
 /// A program may be in a group that the scenario does not declare, so its plan gets no warning.
 fn explain_missing_offsets_topic(findings: &mut [Finding], view: &View<'_>) {
-    let setting = describe_lack_of_brokers(plan::OFFSETS_TOPIC, view).filter(|_| view.plan.has_programs());
+    if !view.plan.has_programs() {
+        return;
+    }
+    let setting = describe_lack_of_brokers(plan::OFFSETS_TOPIC, view);
     if let Some((finding, setting)) =
         findings.iter_mut().find(|it| plan::Signature(&it.signature).begins_with("flow/unfinished")).zip(setting)
     {

@@ -54,10 +54,6 @@ impl Reporter for Kafka {
         format!("{nodes}{topics}{flaws}")
     }
 
-    fn explain_setup_error(&self, plan: &Plan, error: &str) -> String {
-        client_errors::setup_error(plan, error)
-    }
-
     fn warnings(&self, plan: &Plan, recording: &Recording) -> Vec<Warning> {
         crate::keys::check(plan, recording)
     }

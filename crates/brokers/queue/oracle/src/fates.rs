@@ -58,9 +58,9 @@ impl QueueTally {
         let programs: Set<&str> = self.ledger.program_readers(queue).map(service_of).collect();
         let undeclared: Vec<&str> = programs.into_iter().filter(|it| !consumers.contains(it)).collect();
         consumers.extend(undeclared);
-        let reader =
-            Name::new(&if consumers.is_empty() { judge::FateRow::NO_CONSUMER.into() } else { consumers.join(", ") });
-        FateRow { topic: queue, reader, is_group: false, acked: 0, counts: Map::new(), causes: Vec::new() }
+        let reader = Name::new(&if consumers.is_empty() { "no consumer".into() } else { consumers.join(", ") });
+        let readers = consumers.into_iter().map(Name::new).collect();
+        FateRow { topic: queue, reader, readers, is_group: false, acked: 0, counts: Map::new(), causes: Vec::new() }
     }
 
     fn fate(&self, account: &Account) -> Option<MessageFate> {

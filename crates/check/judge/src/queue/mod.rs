@@ -113,7 +113,8 @@ impl Context {
             Payload::Template(_) | Payload::Fields(_) => None,
         });
         let router = Arc::new(Router::of(plan));
-        let (largest_body, nodes) = (largest_body.filter(|_| !plan.has_programs()), program_nodes(plan));
+        let largest_body = if plan.has_programs() { None } else { largest_body };
+        let nodes = program_nodes(plan);
         let programs = nodes.iter().map(|node| (*node, ProgramOptions::default())).collect();
         let policies = plan.consumers.iter().map(|it| (Name::new(&it.name), &it.failures));
         let blocking = policies.filter(|(_, policy)| may_block(policy));

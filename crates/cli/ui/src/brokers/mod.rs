@@ -14,7 +14,7 @@ use std::io::Write;
 use std::path::PathBuf;
 
 use confirm::Installation;
-use outcome::RunRecord;
+use outcome::{Records, RunRecord, Verdict};
 use plan::{Plan, System};
 pub use runner::report::cluster_system;
 use state::ClusterState;
@@ -39,6 +39,8 @@ pub struct Profile {
     pub failed_with: &'static str,
     /// Explains the count of acknowledged records in a run with [`runner::Report::lacks_confirms`].
     pub missing_confirms_note: Option<&'static str>,
+    /// Whether the reason of a run that passes with an expected loss has the size of that loss.
+    pub reason_has_expected_loss: bool,
     /// The roles that `diff` compares in the stories of two traces.
     pub story_roles: &'static str,
     /// The events that `likelihood` lists for a jump.
@@ -64,6 +66,18 @@ impl Profile {
             System::ActiveMq => &activemq::PROFILE,
         }
     }
+}
+
+/// The verdict for display: [`RunRecord::reason`], except that a run that passes with an expected loss states the loss.
+pub fn verdict_line(record: &RunRecord, system: Option<System>) -> String {
+    let Records { acked, lost, .. } = record.records;
+    let expected: sorted::Set<&str> = record.violations.iter().map(|it| it.oracle.as_str()).collect();
+    let has_expected_loss = record.verdict == Verdict::Pass && lost > 0 && !expected.is_empty();
+    if !has_expected_loss || system.is_none_or(|system| Profile::of(system).reason_has_expected_loss) {
+        return record.reason.clone();
+    }
+    let oracles = Vec::from_iter(expected).join(", ");
+    format!("PASS: {lost} of {acked} acknowledged records lost, as the scenario expects ({oracles})")
 }
 
 /// Renders a report's sections on the cluster, and appends the cluster's lanes. Without a complete trace, there are no

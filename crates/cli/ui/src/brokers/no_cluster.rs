@@ -56,7 +56,7 @@ mod tests {
         assert!(printed.is_empty());
         let mut rows = results::variants::Rows::default();
         let record = RunRecord { variant: Some("slow".into()), ..examples::hung() };
-        rows.add(&record, cluster_system(&plan), None);
+        rows.add(&record, "run a.toml".into(), cluster_system(&plan), None);
         let text = crate::screens::variants::render_sweep(&rows.finish(), "odradek");
         assert!(text.contains("slow") && text.contains("0 of 1"), "{text}");
         assert_names_no_cluster(&text);

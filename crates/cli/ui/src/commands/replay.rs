@@ -11,6 +11,7 @@ use runner::{Job, Status, Worker, build, directory, programs, shell_quote};
 use super::diff;
 use super::run::run_timeout;
 use crate::arguments::{Changes, Replay};
+use crate::brokers::{cluster_system, verdict_line};
 use crate::input::originals;
 use crate::{input, output};
 
@@ -61,7 +62,7 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
     let other_release = originals::describe_other_release(&recorded.record, &replayed);
     other_release.iter().try_for_each(|line| writeln!(out, "{}", state::one_line(line)))?;
     let changes = changes.or(other_release);
-    let status = compare_verdicts(&mut out, &recorded.record, &replayed)?;
+    let status = compare_verdicts(&mut out, cluster_system(&plan), &recorded.record, &replayed)?;
     if compare_fingerprints(&mut out, &recorded.record.fingerprint, &replayed.fingerprint)? && changes.is_none() {
         compare_traces(&mut out, &what.join(TRACE), &new_trace)?;
         if plan.has_processes() {
@@ -72,9 +73,14 @@ pub fn replay(arguments: &Replay) -> Result<Status, CliError> {
 }
 
 /// Compares the verdicts.
-fn compare_verdicts(out: &mut impl Write, recorded: &RunRecord, replayed: &RunRecord) -> Result<Status, CliError> {
+fn compare_verdicts(
+    out: &mut impl Write,
+    system: Option<plan::System>,
+    recorded: &RunRecord,
+    replayed: &RunRecord,
+) -> Result<Status, CliError> {
     if recorded.verdict == replayed.verdict && signatures(recorded) == signatures(replayed) {
-        writeln!(out, "same verdict: {}", replayed.verdict_line())?;
+        writeln!(out, "same verdict: {}", verdict_line(replayed, system))?;
         return Ok(Status::Good);
     }
     writeln!(out, "recorded: {}\nnow:      {}", recorded.reason, replayed.reason)?;
@@ -137,7 +143,7 @@ mod tests {
 
     fn compare(recorded: &RunRecord, replayed: &RunRecord) -> (Status, String) {
         let mut out = Vec::new();
-        let status = compare_verdicts(&mut out, recorded, replayed).expect("writing to a Vec cannot fail");
+        let status = compare_verdicts(&mut out, None, recorded, replayed).expect("writing to a Vec cannot fail");
         compare_fingerprints(&mut out, &recorded.fingerprint, &replayed.fingerprint)
             .expect("writing to a Vec cannot fail");
         (status, String::from_utf8(out).expect("the output is UTF-8"))

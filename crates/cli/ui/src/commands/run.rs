@@ -216,7 +216,12 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<C
         screen.blank();
         let mut rows = results::variants::Rows::default();
         for (case, done) in variants.iter().zip(&done) {
-            rows.add(&done.report.outcome.record, cluster_system(&case.plan), done.report.outcome.measures.as_ref());
+            rows.add(
+                &done.report.outcome.record,
+                done.again.clone(),
+                cluster_system(&case.plan),
+                done.report.outcome.measures.as_ref(),
+            );
         }
         if variants[0].job().is_measured {
             compare_systems(&mut screen, &rows.finish());

@@ -64,8 +64,10 @@ fn parse(source: &Source, changes: &Changes, variant: Option<&str>) -> Result<Sc
     files.iter().for_each(|file| file.warn_of_unapplied(is_on_original));
     let scenario = scenario?;
     let mut table = scenario.original().clone();
-    let mut first: Vec<String> =
-        files.iter().filter(|_| is_on_original).filter_map(|it| it.pass_to(&mut table)).collect();
+    let mut first: Vec<String> = Vec::new();
+    if is_on_original {
+        first.extend(files.iter().filter_map(|it| it.pass_to(&mut table)));
+    }
     first.extend(scenario.change_that_ignores(files.iter().flat_map(|file| file.ignored_in(&scenario)).collect()));
     if first.is_empty() { Ok(scenario) } else { parse_after(first) }
 }

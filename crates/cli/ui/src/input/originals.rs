@@ -4,7 +4,7 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
 use original::location;
-use outcome::{OriginalRecord, RunRecord};
+use outcome::RunRecord;
 use plan::{Plan, System};
 use scenario::Scenario;
 
@@ -19,8 +19,8 @@ const BASE_TIMEOUT: Duration = Duration::from_secs(900);
 const TIMEOUT_FACTOR: u32 = 10;
 
 /// Checks that the plan's original can run it, and fills the cache, so that workers neither fail nor all fill it.
-/// `None` for a plan on the built-in brokers.
-pub fn prepare(plan: &Plan) -> Result<Option<OriginalRecord>, CliError> {
+/// Returns its version, or `None` for a plan on the built-in brokers.
+pub fn prepare(plan: &Plan) -> Result<Option<String>, CliError> {
     if !plan.original.is_selected() {
         return Ok(None);
     }
@@ -101,6 +101,8 @@ pub fn describe_other_release(recorded: &RunRecord, replayed: &RunRecord) -> Opt
 
 #[cfg(test)]
 mod tests {
+    use outcome::OriginalRecord;
+
     use super::*;
     use crate::input::examples::hung;
     use runner::warnings::{UNCHECKED, describe_unchecked};

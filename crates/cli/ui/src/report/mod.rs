@@ -118,7 +118,7 @@ pub fn html(report: &Report<'_>) -> String {
                                 @let text = if harm.signature.is_empty() { harm.headline() } else { harm.cause.clone() };
                                 p { (explanation::with_code(&text)) }
                             }
-                            p { (record.verdict_line()) }
+                            p { (crate::brokers::verdict_line(record, report.system)) }
                         }
                     }
                 }

@@ -142,7 +142,7 @@ pub fn verdict_line(report: &Report) -> String {
             let oracles: Set<&str> = record.violations.iter().map(|violation| violation.oracle.as_str()).collect();
             format!("PASS: {}, as the scenario expects ({}).", explanation.harm, Vec::from_iter(oracles).join(", "))
         }
-        _ => record.verdict_line(),
+        _ => crate::brokers::verdict_line(record, report.outcome.system),
     }
 }
 

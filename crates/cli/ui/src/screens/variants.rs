@@ -2,7 +2,7 @@
 
 use outcome::RunRecord;
 use plan::{System, Terms};
-use results::variants::{Cell, Row, is_read_by_program, readers};
+use results::variants::{Cell, RepeatCommand, Row, is_read_by_program, readers};
 use state::Columns;
 
 fn total_text(cell: &Cell) -> String {
@@ -24,8 +24,8 @@ fn unless_unknown(is_unknown: bool, text: String) -> String {
     if is_unknown { "-".to_owned() } else { text }
 }
 
-pub(super) fn command(again: &str, program: &str) -> String {
-    format!("{program} {}", again.strip_prefix("odradek ").unwrap_or(again))
+pub(super) fn command(again: &RepeatCommand, program: &str) -> String {
+    format!("{program} {}", again.arguments)
 }
 
 /// The headers of the columns of [`Row::acked`] and [`Row::duplicates`].

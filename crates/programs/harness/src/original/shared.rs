@@ -64,7 +64,7 @@ impl Probe {
             }),
         };
         if let Err(error) = result {
-            crate::abort(&self.run.state, node, self.host.started(), Failure::of_folder(&program, &error));
+            crate::abort(&self.run, node, self.host.started(), Failure::of_folder(&program, &error));
         }
     }
 

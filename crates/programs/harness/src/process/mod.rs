@@ -43,7 +43,7 @@ pub async fn run_process(host: Host, run: RunContext, node: Rc<Node>) {
     while !(node.is_stopping() || (is_due() && readiness::may_start(&run, &node))) {
         host.sleep(SETUP_POLL_INTERVAL).await;
     }
-    let grid = run.plan.phases.restart_grid.filter(|_| run.state.has_had_faults.get());
+    let grid = if run.state.has_had_faults.get() { run.plan.phases.restart_grid } else { None };
     let boot = grid.map(|grid| Boot::new(host.now().as_nanos(), grid.nanos()));
     if let Some(boot) = &boot {
         host.sleep_until(Time::from_nanos(boot.now())).await;

@@ -16,7 +16,7 @@ use servers::{Cache, Client as _, InitialData, Installation};
 use trace::{EventId, Mode};
 
 use super::client::Client;
-use super::{Prepared, initial_rows, install, nodes};
+use super::{PrepareError, Prepared, initial_rows, install, nodes};
 use crate::{HasPrograms, launch};
 
 /// The simulated time for which the start, `init` and the shutdown may each take.
@@ -26,12 +26,12 @@ const AGE_MS: i64 = 3_600_000;
 const HELP: &str = "correct the server's `settings` or its `init`";
 
 /// Returns the server's initial data, from the cache if it is there.
-pub fn initial_data(
+pub(super) fn initial_data(
     plan: &Plan,
     server: &Server,
     installation: Option<Installation>,
     container: Option<Container>,
-) -> Result<InitialData, String> {
+) -> Result<InitialData, PrepareError> {
     let dir = Path::new(&server.program.dir).canonicalize().map_err(|error| {
         let help = "set `dir` to a folder, relative to the scenario";
         InputError::new(format!("cannot read {}: {error}", server.program.dir), help).problem.to_string()
@@ -55,7 +55,8 @@ pub fn initial_data(
             install(&run, vec![Prepared { installation, initial: None, container, rows: Default::default() }]);
             Box::pin(create(run, data))
         });
-        Ok(Inputs::record(&dir, used.map_err(|panic| panic.to_string())??, started))
+        let used = used.map_err(|panic| panic.to_string())?.map_err(PrepareError::OfRun)?;
+        Ok(Inputs::record(&dir, used, started))
     })
 }
 
@@ -80,8 +81,17 @@ fn only_inputs(plan: &Plan, server: &Server) -> Server {
 
 /// A plan in which the server is the only node that programs can reach.
 fn alone(plan: &Plan, server: Server) -> Plan {
-    let (cluster, original, producers, consumers, services, stubs, callers) = Default::default();
-    Plan { cluster, original, servers: vec![server], producers, consumers, services, stubs, callers, ..plan.clone() }
+    Plan {
+        cluster: None,
+        original: Default::default(),
+        servers: vec![server],
+        producers: Vec::new(),
+        consumers: Vec::new(),
+        services: Vec::new(),
+        stubs: Vec::new(),
+        callers: Vec::new(),
+        ..plan.clone()
+    }
 }
 
 /// Writes the initial data to `data`, and returns the paths that were used.

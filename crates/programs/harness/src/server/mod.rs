@@ -64,6 +64,20 @@ fn drops_arguments(command: &[String]) -> bool {
     matches!(command, [shell, option, script, ..] if shell.ends_with("sh") && option.starts_with('-') && option.ends_with('c') && !script.contains("$@"))
 }
 
+/// The reason why a server cannot be prepared, with a line of `help:`.
+enum PrepareError {
+    /// The reason does not name the server.
+    Unnamed(String),
+    /// The run that creates the initial data has ended early. Its reason names the server, as in any run.
+    OfRun(String),
+}
+
+impl From<String> for PrepareError {
+    fn from(reason: String) -> PrepareError {
+        PrepareError::Unnamed(reason)
+    }
+}
+
 /// Finds the installation of each server of the plan, and creates its initial data unless the cache has it. The data is created
 /// in a simulation of its own, so this must be called outside one.
 ///
@@ -75,7 +89,8 @@ pub fn prepare(plan: &Plan) -> Result<Vec<Prepared>, String> {
         if container.is_some() && !server.settings.is_empty() && drops_arguments(&server.program.command) {
             return Err("its `settings` would not reach the server, because `command` is a shell script\n\
                         help: write them as options in that script, or end the script with \"$0\" \"$@\""
-                .to_owned());
+                .to_owned()
+                .into());
         }
         let find = |product| match &container {
             Some(container) => Ok(Installation::in_image(product, container.image.clone())),
@@ -94,9 +109,10 @@ pub fn prepare(plan: &Plan) -> Result<Vec<Prepared>, String> {
         Ok(Prepared { installation, initial, container, rows })
     };
     let named = |server: &Server| {
-        let subject = format!("server `{}`", server.name);
-        prepare(server)
-            .map_err(|error: String| if error.starts_with(&subject) { error } else { format!("{subject}: {error}") })
+        prepare(server).map_err(|error| match error {
+            PrepareError::Unnamed(reason) => format!("server `{}`: {reason}", server.name),
+            PrepareError::OfRun(reason) => reason,
+        })
     };
     plan.servers.iter().map(named).collect()
 }

@@ -38,7 +38,7 @@ pub fn prepare(plan: &Plan, folders: &Folders, train: Train<'_>) -> Result<(NewO
         runnable.jars.extend(plugins.clone());
         releases.push((name.clone(), runnable));
     }
-    Ok((new_original(releases), found.iter().map(ActiveMq::title).collect()))
+    Ok((new_original(releases), found.iter().map(|release| release.version.clone()).collect()))
 }
 
 fn find(folder: &Path) -> Result<ActiveMq, String> {

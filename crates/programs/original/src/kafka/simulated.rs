@@ -45,7 +45,8 @@ pub fn prepare(plan: &Plan, folders: &Folders, train: Train<'_>) -> Result<(NewO
         fit::check(plan, &kafka).map(|()| kafka)
     };
     let found = folders.iter().map(|(_, folder)| find(folder)).collect::<Result<Vec<_>, _>>()?;
-    let (plugins, titles) = (java::plugin_jars(plan)?, found.iter().map(Kafka::title).collect());
+    let plugins = java::plugin_jars(plan)?;
+    let versions = found.iter().map(|kafka| kafka.version.clone()).collect();
     let mut all = Vec::new();
     for ((name, _), kafka) in folders.iter().zip(found) {
         let title = kafka.title();
@@ -56,7 +57,7 @@ pub fn prepare(plan: &Plan, folders: &Folders, train: Train<'_>) -> Result<(NewO
     }
     let formatted =
         Formatted::get(plan, &all[0].1).map_err(|error| format!("cannot format the directories: {error}"))?;
-    Ok((Releases { all, formatted }.into_new(), titles))
+    Ok((Releases { all, formatted }.into_new(), versions))
 }
 
 /// The release with the class archive for the plan's kind of metadata nodes.

@@ -35,7 +35,7 @@ pub fn supported_version(plan: &Plan, kafka: &Kafka, broker: u32) -> Option<Stri
 
 /// A broker's `inter.broker.protocol.version`. KRaft has [`format_options`] instead.
 pub fn protocol_version(plan: &Plan, kafka: &Kafka, broker: u32) -> Option<String> {
-    supported_version(plan, kafka, broker).filter(|_| plan.machines().controllers == 0)
+    if plan.machines().controllers == 0 { supported_version(plan, kafka, broker) } else { None }
 }
 
 /// The options of `kafka-storage format` that give a KRaft cluster the metadata version and the features of the plan.
@@ -51,7 +51,10 @@ pub fn format_options(plan: &Plan, kafka: &Kafka) -> Vec<String> {
 
 /// The level of [`ELR`], if the plan sets one. Otherwise the version decides, in the simulation as in Kafka.
 pub fn elr_level(plan: &Plan) -> Option<String> {
-    kafka_harness::settings(&plan.machines().broker_config(1)).remove(ELR).filter(|_| plan.machines().controllers > 0)
+    if plan.machines().controllers == 0 {
+        return None;
+    }
+    kafka_harness::settings(&plan.machines().broker_config(1)).remove(ELR)
 }
 
 /// The brokers that this release cannot run as the plan's version, each with that version.

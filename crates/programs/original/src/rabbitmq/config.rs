@@ -19,8 +19,10 @@ const ADVANCED: [(&str, &str, &str); 5] = [
 pub fn rabbitmq_conf(plan: &Plan, id: u32, is_applied: fn(&str) -> bool) -> String {
     // The clients log in as `guest` from another address.
     let mut lines = vec!["loopback_users = none".to_owned(), "log.console.use_colors = off".to_owned()];
-    let peers = (1..=plan.machines().brokers).filter(|_| plan.machines().brokers > 1);
-    lines.extend(peers.map(|peer| format!("cluster_formation.classic_config.nodes.{peer} = rabbit@broker-{peer}")));
+    if plan.machines().brokers > 1 {
+        let peers = 1..=plan.machines().brokers;
+        lines.extend(peers.map(|peer| format!("cluster_formation.classic_config.nodes.{peer} = rabbit@broker-{peer}")));
+    }
     let settings = plan.machines().broker_settings(id).into_iter();
     let settings =
         settings.filter(|(name, _)| is_applied(name) && ADVANCED.iter().all(|(advanced, ..)| advanced != name));

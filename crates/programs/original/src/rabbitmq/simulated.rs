@@ -45,7 +45,7 @@ fn plugin_entries(plan: &Plan) -> Vec<String> {
 pub fn prepare(plan: &Plan, folders: &Folders, train: Train<'_>) -> Result<(NewOriginal, Vec<String>), String> {
     let found = folders.iter().map(|(_, folder)| find(folder)).collect::<Result<Vec<_>, _>>()?;
     fit::check(plan, &found)?;
-    let titles: Vec<String> = found.iter().map(RabbitMq::title).collect();
+    let versions = found.iter().map(|release| release.version.clone()).collect();
     let entries = plugin_entries(plan);
     let plugins = found.iter().map(|it| Plugins::find(it, &entries)).collect::<Result<Vec<_>, _>>()?;
     let mut all = Vec::new();
@@ -58,9 +58,9 @@ pub fn prepare(plan: &Plan, folders: &Folders, train: Train<'_>) -> Result<(NewO
         all.push((name.clone(), Runnable { modules: Some(modules), ..runnable }));
     }
     let disks = training::formed_cluster(plan, &all[0].1, train);
-    let disks = disks.map_err(|error| format!("cannot form a cluster of {}: {error}", titles[0]))?;
+    let disks = disks.map_err(|error| format!("cannot form a cluster of {}: {error}", all[0].1.release.title()))?;
     let releases = Arc::new(Releases { all, disks });
-    Ok((Arc::new(move |plan| Rc::new(Cluster::new(plan, releases.clone()))), titles))
+    Ok((Arc::new(move |plan| Rc::new(Cluster::new(plan, releases.clone()))), versions))
 }
 
 fn find(folder: &Path) -> Result<RabbitMq, String> {

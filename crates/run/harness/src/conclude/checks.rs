@@ -17,7 +17,7 @@ pub(crate) fn list(
     violations: &[ViolationRecord],
     vacuities: &[Vacuity],
 ) -> Checks {
-    let error = verdict::error(plan, subject, recording);
+    let error = verdict::error(plan, recording);
     let is_aborted = error.is_some() || recording.abort.is_some();
     let mut checks: Checks = error.map(CheckRecord::error).into_iter().collect();
     for (finding, violation) in recording.results.findings.iter().zip(violations) {

@@ -25,8 +25,7 @@ pub(crate) fn summaries(rows: &[FateRow]) -> Vec<FateSummary> {
     let mut summaries = Vec::new();
     for row in rows {
         // Nobody misses the messages that wait in a queue without a consumer.
-        let is_harm =
-            |fate: Fate| fate.is_missed() && (fate != Fate::Unread || row.reader.as_str() != FateRow::NO_CONSUMER);
+        let is_harm = |fate: Fate| fate.is_missed() && (fate != Fate::Unread || !row.readers.is_empty());
         for (fate, count) in row.counts.iter().filter(|(fate, _)| is_harm(**fate) || **fate == Fate::ProcessedAgain) {
             let mut summary = FateSummary {
                 reader: row.reader.to_string(),

@@ -13,11 +13,6 @@ pub trait Reporter {
     /// The cluster, as the first line of the digest describes it after the scenario and the seed.
     fn title(&self, plan: &Plan) -> String;
 
-    /// Adds the responsible setting, if known, to an error of the setup.
-    fn explain_setup_error(&self, _plan: &Plan, error: &str) -> String {
-        error.to_owned()
-    }
-
     /// Describes the counts of a passing run, including anything that `PASS` would not suggest.
     fn describe_counts(&self, plan: &Plan, recording: &Recording, summary: &Summary) -> String;
 

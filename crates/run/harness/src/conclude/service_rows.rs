@@ -32,7 +32,7 @@ fn program_consumer(row: &FateRow, plan: &Plan) -> Option<ServiceRow> {
     let services: Vec<&str> = if row.is_group {
         members.map(|it| it.name.as_str()).collect()
     } else {
-        row.reader.as_str().split(", ").collect()
+        row.readers.iter().map(|reader| reader.as_str()).collect()
     };
     let counted = [Fate::Committed, Fate::Acknowledged, Fate::Processed, Fate::ProcessedAgain];
     services.iter().any(|service| plan.program(service).is_some()).then(|| ServiceRow {

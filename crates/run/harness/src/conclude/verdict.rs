@@ -1,19 +1,16 @@
 //! Says in one sentence why a run's checks give its verdict.
 
 use judge::{AbortReason, FateRow, RecordCounts, Summary};
-use outcome::{CheckRecord, Checks, Conclusion, EXPECTED_VIOLATION, ViolationRecord};
+use outcome::{CheckRecord, Checks, Conclusion, ViolationRecord};
 use plan::{Plan, Terms};
 
 use super::vacuous_checks::Vacuity;
 use super::{Abort, Recording, Subject, program_usage, record_fates};
 
 /// The reason why the run could not be carried out, if it could not.
-pub(crate) fn error(plan: &Plan, subject: Subject<'_>, recording: &Recording) -> Option<String> {
+pub(crate) fn error(plan: &Plan, recording: &Recording) -> Option<String> {
     match (&recording.setup_error, &recording.abort) {
-        (Some(error), _) => {
-            let (topic, error) = (Terms::of(plan.system()).topic, subject.reporter.explain_setup_error(plan, error));
-            Some(format!("the {topic}s could not be created: {error}"))
-        }
+        (Some(error), _) => Some(format!("the {}s could not be created: {error}", Terms::of(plan.system()).topic)),
         (None, Some(Abort::Error(message))) => Some(message.clone()),
         _ => None,
     }
@@ -40,7 +37,7 @@ pub(crate) fn describe(
 ) -> String {
     let (Subject { cluster, reporter }, label) = (subject, checks.conclusion().label());
     let cause = &recording.components.likely_cause;
-    if let Some(reason) = error(plan, subject, recording).or_else(|| early_violation(recording)) {
+    if let Some(reason) = error(plan, recording).or_else(|| early_violation(recording)) {
         return format!("{label}: {cause}{reason}");
     }
     let errors = reporter.describe_errors(plan, recording, summary)
@@ -59,7 +56,7 @@ pub(crate) fn describe(
             None => {
                 let expected = plan.expect.violation.join(", ");
                 let flows: String = held_flows.iter().map(|flow| format!("; {flow}")).collect();
-                format!("{EXPECTED_VIOLATION}: {expected}{flows}")
+                format!("{label}: the expected violation was found: {expected}{flows}")
             }
         },
     }

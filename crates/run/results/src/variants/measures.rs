@@ -1,9 +1,9 @@
 //! Aggregates the figures that compare variants on different kinds of broker.
 
-use outcome::{Measures, RunRecord};
+use outcome::Measures;
 use serde::{Deserialize, Serialize};
 
-use super::Cell;
+use super::{Cell, RepeatCommand, RunId};
 
 /// The [`Measures`] of a variant, aggregated over its runs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -23,7 +23,7 @@ pub struct MeasureCells {
 }
 
 impl MeasureCells {
-    pub(super) fn add(&mut self, measures: &Measures, record: &RunRecord) {
+    pub(super) fn add(&mut self, measures: &Measures, run: &RunId) {
         self.runs += 1;
         let values = [
             (&mut self.accepted, measures.accepted),
@@ -37,11 +37,11 @@ impl MeasureCells {
             (&mut self.slowest_mail_ms, measures.slowest_mail_ms),
             (&mut self.readable_again, measures.readable_again),
         ];
-        values.into_iter().for_each(|(cell, value)| cell.add(value as f64, record));
+        values.into_iter().for_each(|(cell, value)| cell.add(value as f64, run));
     }
 
     /// The command that repeats the run with the most serious result.
-    pub fn worst_run(&self) -> Option<&String> {
+    pub fn worst_run(&self) -> Option<&RepeatCommand> {
         [&self.lost, &self.waiting, &self.slowest_mail_ms].into_iter().find_map(|cell| cell.again.as_ref())
     }
 }

@@ -9,6 +9,7 @@ mod measures;
 mod queue;
 mod rabbitmq;
 mod readers;
+mod repeat;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -20,6 +21,8 @@ use serde::{Deserialize, Serialize};
 
 pub use self::measures::MeasureCells;
 pub use self::readers::{Readers, readers};
+pub use self::repeat::RepeatCommand;
+use self::repeat::RunId;
 use crate::system::{QueueFlag, stored_name};
 
 /// The results of one variant.
@@ -70,7 +73,7 @@ pub struct Row {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub measures: Option<MeasureCells>,
     /// The command that repeats the run with the lowest seed.
-    pub again: String,
+    pub again: RepeatCommand,
 }
 
 /// One metric, aggregated over all runs of a row.
@@ -85,17 +88,17 @@ pub struct Cell {
     /// The lowest seed with that value.
     pub worst_seed: Option<u64>,
     /// The command that repeats that run.
-    pub again: Option<String>,
+    pub again: Option<RepeatCommand>,
 }
 
 impl Cell {
-    fn add(&mut self, value: f64, record: &RunRecord) {
+    fn add(&mut self, value: f64, run: &RunId) {
         self.total += value;
         self.runs += u64::from(value > 0.0);
-        let wins_tie = self.worst_seed.is_some()
-            && (Some(record.seed), Some(&record.again)) < (self.worst_seed, self.again.as_ref());
+        let wins_tie =
+            self.worst_seed.is_some() && (Some(run.seed), Some(&run.again)) < (self.worst_seed, self.again.as_ref());
         if value > self.worst || (value == self.worst && wins_tie) {
-            (self.worst, self.worst_seed, self.again) = (value, Some(record.seed), Some(record.again.clone()));
+            (self.worst, self.worst_seed, self.again) = (value, Some(run.seed), Some(run.again.clone()));
         }
     }
 }
@@ -114,17 +117,18 @@ struct RowBuilder {
 }
 
 impl Rows {
-    /// Adds a run to its variant's row. Ignores a run without a variant.
-    pub fn add(&mut self, record: &RunRecord, system: Option<System>, measures: Option<&Measures>) {
+    /// Adds a run to its variant's row. Ignores a run without a variant. `arguments` repeat the run.
+    pub fn add(&mut self, record: &RunRecord, arguments: String, system: Option<System>, measures: Option<&Measures>) {
         let Some(variant) = &record.variant else { return };
+        let run = &RunId { seed: record.seed, again: RepeatCommand { arguments } };
         let index = self.0.iter().position(|it| it.row.scenario == record.scenario && it.row.variant == *variant);
         let index = index.unwrap_or_else(|| {
-            self.0.push(RowBuilder::new(record, variant, system));
+            self.0.push(RowBuilder::new(record, run, variant, system));
             self.0.len() - 1
         });
-        self.0[index].add(record);
+        self.0[index].add(record, run);
         if let Some(measures) = measures {
-            self.0[index].row.measures.get_or_insert_default().add(measures, record);
+            self.0[index].row.measures.get_or_insert_default().add(measures, run);
         }
     }
 
@@ -141,41 +145,41 @@ impl Rows {
 }
 
 impl RowBuilder {
-    fn new(record: &RunRecord, variant: &str, system: Option<System>) -> RowBuilder {
+    fn new(record: &RunRecord, run: &RunId, variant: &str, system: Option<System>) -> RowBuilder {
         let row = Row {
             scenario: record.scenario.clone(),
             variant: variant.to_owned(),
             queue_flag: QueueFlag::of(system),
             system: stored_name(system).to_owned(),
-            again: record.again.clone(),
+            again: run.again.clone(),
             ..Row::default()
         };
         RowBuilder { row, lowest_seed: record.seed, unavailable: Duration::ZERO, unowned: Duration::ZERO }
     }
 
-    fn add(&mut self, record: &RunRecord) {
+    fn add(&mut self, record: &RunRecord, run: &RunId) {
         let (row, counts) = (&mut self.row, &record.records);
         let readers = row.readers();
         row.runs += 1;
         row.passed += u64::from(record.verdict == Verdict::Pass);
         row.acked += counts.acked;
-        row.failed.add((counts.failed + counts.unknown) as f64, record);
-        row.lost.add(counts.lost as f64, record);
-        row.unprocessed.add(unprocessed(record, readers) as f64, record);
-        row.duplicated.add(counts.duplicated as f64, record);
-        row.out_of_order.add(counts.out_of_order as f64, record);
+        row.failed.add((counts.failed + counts.unknown) as f64, run);
+        row.lost.add(counts.lost as f64, run);
+        row.unprocessed.add(unprocessed(record, readers) as f64, run);
+        row.duplicated.add(counts.duplicated as f64, run);
+        row.out_of_order.add(counts.out_of_order as f64, run);
         let unavailable = longest_outages(record).values().copied().fold(0.0, f64::max);
-        row.unavailable_seconds.add(unavailable, record);
-        row.reprocessed.add((readers.reprocessed)(record) as f64, record);
+        row.unavailable_seconds.add(unavailable, run);
+        row.reprocessed.add((readers.reprocessed)(record) as f64, run);
         let unowned = record.groups.values().map(|group| group.unowned_seconds).fold(0.0, f64::max);
-        row.unowned_seconds.add(unowned, record);
+        row.unowned_seconds.add(unowned, run);
         row.is_read_by_program |= is_read_by_program(record);
         row.grouped |= !record.groups.is_empty();
         let to_duration = |seconds| Duration::try_from_secs_f64(seconds).unwrap_or_default();
         self.unavailable = self.unavailable.saturating_add(to_duration(unavailable));
         self.unowned = self.unowned.saturating_add(to_duration(unowned));
-        if (record.seed, &record.again) < (self.lowest_seed, &row.again) {
-            (self.lowest_seed, row.again) = (record.seed, record.again.clone());
+        if (run.seed, &run.again) < (self.lowest_seed, &row.again) {
+            (self.lowest_seed, row.again) = (run.seed, run.again.clone());
         }
     }
 }

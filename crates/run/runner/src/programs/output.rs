@@ -125,14 +125,19 @@ pub fn last_lines(plan: &Plan, record: &RunRecord, log: &ProgramLog) -> Vec<Stri
     // The time of a violation is rounded to milliseconds.
     let until = violation.and_then(|it| plan::Duration::parse(&it.at).ok()).map(|at| at.nanos() + 500_000);
     let is_crash = record.verdict == Verdict::Error || violation.is_some_and(|it| it.oracle == "program");
-    let is_named = |node: &&String| record.reason.split([' ', ':', '`']).any(|word| word == *node);
-    let node = log.nodes.keys().find(is_named).filter(|_| is_crash);
     let mut lines = all_lines(log);
-    lines.retain(|line| until.is_none_or(|until| line.at <= until) && node.is_none_or(|node| line.node == *node));
-    // The log of a server or of an original broker would displace the lines of the services.
-    let of_cluster =
-        ["brokers", plan.machines().metadata_nodes().group].map(|it| plan.group(it).unwrap_or_default()).concat();
-    lines.retain(|line| node.is_some() || (plan.server(&line.node).is_none() && !of_cluster.contains(&line.node)));
+    lines.retain(|line| until.is_none_or(|until| line.at <= until));
+    match log.failed_node.as_ref().filter(|node| is_crash && log.nodes.contains_key(*node)) {
+        Some(node) => lines.retain(|line| line.node == *node),
+        // A setup that fails has only the lines of the cluster and of servers.
+        None if record.verdict == Verdict::Error => {}
+        // The log of a server or of an original broker would displace the lines of the services.
+        None => {
+            let groups = ["brokers", plan.machines().metadata_nodes().group];
+            let of_cluster = groups.map(|group| plan.group(group).unwrap_or_default()).concat();
+            lines.retain(|line| plan.server(&line.node).is_none() && !of_cluster.contains(&line.node));
+        }
+    }
     let count = if is_crash { repeated_ending(&lines).unwrap_or(LAST_LINES_OF_CRASH) } else { LAST_LINES };
     let first = lines.len().saturating_sub(count);
     let (earlier, last) = lines.split_at(first);

@@ -12,7 +12,7 @@ use super::control::queues;
 use crate::control::api::Unchecked;
 use crate::control::losses::{Loss, LossCheck, Losses, ORACLE};
 
-/// What a queue has promised for a message.
+/// A queue's promise for a message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Promise {
     /// The confirm is still due, so the publisher will send the message again.

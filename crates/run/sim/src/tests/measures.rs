@@ -89,9 +89,11 @@ fn measure(steps: &[(u64, Step, u64)], fates: &[(Fate, u64)]) -> Measures {
                 meter.observe(&Event { id, at, node, cause: EventId::ROOT, kind });
             }
         }
+        let reader = Name::new(if plan.system() != plan::System::Kafka { "mailer" } else { "mailers" });
         let row = FateRow {
             topic: Name::new("mail"),
-            reader: Name::new(if plan.system() != plan::System::Kafka { "mailer" } else { "mailers" }),
+            reader,
+            readers: vec![reader],
             is_group: plan.system() == plan::System::Kafka,
             acked: fates.iter().map(|(_, count)| count).sum(),
             counts: fates.iter().copied().collect(),

@@ -48,7 +48,35 @@ pub struct ConfigKey {
     pub is_dynamic: bool,
     /// Whether DescribeConfigs omits the setting.
     pub is_internal: bool,
-    range: &'static str,
+    range: ValidRange,
+    /// The valid values in words, for Odradek's own errors.
+    wanted: &'static str,
+}
+
+/// The valid values of a setting, like Kafka's `ConfigDef.Validator`. Bounds are kept as Kafka prints them.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum ValidRange {
+    Any,
+    AtLeast(&'static str),
+    Between(&'static str, &'static str),
+    /// The choices, each but the last followed by `, `.
+    OneOf(&'static str),
+    /// `*`, or a list of `PARTITION:BROKER`.
+    Replicas,
+}
+
+impl ValidRange {
+    /// Reads the last column of a catalogue's file.
+    fn read(column: &'static str) -> ValidRange {
+        match column.splitn(3, ' ').collect::<Vec<_>>()[..] {
+            [""] => ValidRange::Any,
+            ["at", "least", minimum] => ValidRange::AtLeast(minimum),
+            ["from", minimum, rest] => ValidRange::Between(minimum, rest.trim_start_matches("to ")),
+            ["one", "of", choices] => ValidRange::OneOf(choices),
+            ["a", "list", _] => ValidRange::Replicas,
+            _ => panic!("malformed range of a setting: {column}"),
+        }
+    }
 }
 
 type Table = Map<&'static str, ConfigKey>;
@@ -124,7 +152,8 @@ fn read(all: &'static str, scope: &str) -> Table {
                 default,
                 is_dynamic: dynamic == "dynamic",
                 is_internal: dynamic == "internal",
-                range,
+                range: ValidRange::read(range),
+                wanted: range,
             },
         )
     };
@@ -182,7 +211,7 @@ impl ConfigKey {
     pub fn check(&self, value: &str) -> Result<(), ConfigError> {
         let text = value.trim();
         let (is_valid, wanted) = self.kind.check_syntax(text);
-        let wanted = if is_valid { self.range } else { wanted };
+        let wanted = if is_valid { self.wanted } else { wanted };
         match is_valid && self.is_in_range(text) {
             true => Ok(()),
             false => Err(ConfigError::Invalid { name: self.name.to_owned(), value: value.to_owned(), wanted }),
@@ -196,14 +225,13 @@ impl ConfigKey {
         if let (ConfigType::Double, Ok(number)) = (self.kind, text.parse::<f64>()) {
             displayed_value = format!("{number:?}");
         }
-        let reason = match (self.kind, self.range.split_once(' ')) {
+        let reason = match (self.kind, self.range) {
             (ConfigType::Boolean, _) => "Expected value to be either true or false".to_owned(),
             (kind, _) if !kind.check_syntax(text).0 => {
                 format!("Not a number of type {}", format!("{kind:?}").to_uppercase())
             }
-            (_, Some(("at", _))) => format!("Value must be {}", self.range),
-            (_, Some(("from", range))) => {
-                let (from, to) = range.split_once(" to ").unwrap_or((range, range));
+            (_, ValidRange::AtLeast(minimum)) => format!("Value must be at least {minimum}"),
+            (_, ValidRange::Between(from, to)) => {
                 let is_below = text.parse::<f64>().ok() < from.parse().ok();
                 if is_below {
                     format!("Value must be at least {from}")
@@ -211,8 +239,8 @@ impl ConfigKey {
                     format!("Value must be no more than {to}")
                 }
             }
-            (_, Some(("one", _))) => format!("String must be {}", self.range.replacen("one of", "one of:", 1)),
-            _ => {
+            (_, ValidRange::OneOf(choices)) => format!("String must be one of: {choices}"),
+            (_, ValidRange::Any | ValidRange::Replicas) => {
                 displayed_value = format!("[{value}]");
                 let format = "[partitionId]:[brokerId],[partitionId]:[brokerId],...";
                 format!("{} must be the literal '*' or a list of replicas in the following format: {format}", self.name)
@@ -223,23 +251,26 @@ impl ConfigKey {
 
     fn is_in_range(&self, text: &str) -> bool {
         let number = text.parse().unwrap_or(f64::NAN);
-        if let Some(minimum) = self.range.strip_prefix("at least ") {
-            return number >= minimum.parse().unwrap_or(f64::MIN);
-        }
-        if let Some((from, to)) = self.range.strip_prefix("from ").and_then(|range| range.split_once(" to ")) {
-            return number >= from.parse().unwrap_or(f64::MIN) && number <= to.parse().unwrap_or(f64::MAX);
-        }
         let items = || text.split(',').map(str::trim).filter(|item| !item.is_empty());
-        if let Some(choices) = self.range.strip_prefix("one of ") {
-            let is_choice = |item: &str| choices.split(", ").any(|choice| choice == item);
-            return if self.kind == ConfigType::List { items().all(is_choice) } else { is_choice(text) };
+        match self.range {
+            ValidRange::Any => true,
+            ValidRange::AtLeast(minimum) => number >= minimum.parse().unwrap_or(f64::MIN),
+            ValidRange::Between(from, to) => {
+                number >= from.parse().unwrap_or(f64::MIN) && number <= to.parse().unwrap_or(f64::MAX)
+            }
+            ValidRange::OneOf(choices) => {
+                let is_choice = |item: &str| choices.split(", ").any(|choice| choice == item);
+                if self.kind == ConfigType::List { items().all(is_choice) } else { is_choice(text) }
+            }
+            ValidRange::Replicas => text == "*" || items().all(is_replica),
         }
-        let is_replica = |item: &str| {
-            let numbers = item.split_once(':');
-            numbers.is_some_and(|(partition, broker)| partition.parse::<u32>().is_ok() && broker.parse::<u32>().is_ok())
-        };
-        !self.range.starts_with("a list such as") || text == "*" || items().all(is_replica)
     }
+}
+
+/// Whether `text` has the form `PARTITION:BROKER`.
+fn is_replica(text: &str) -> bool {
+    let numbers = text.split_once(':');
+    numbers.is_some_and(|(partition, broker)| partition.parse::<u32>().is_ok() && broker.parse::<u32>().is_ok())
 }
 
 #[cfg(test)]

@@ -54,17 +54,17 @@ impl ConfigResource<'_> {
         overrides: &ConfigOverrides,
         brokers: &Settings,
         catalogue: &Catalogue,
-    ) -> Result<(), ApiError> {
+    ) -> Result<(), InvalidOverrides> {
         if let ConfigResource::Group(_) = self {
             return GroupSettings::validate(brokers, overrides)
-                .map_err(|it| ApiError::new(ErrorCode::InvalidConfig, it));
+                .map_err(|it| InvalidOverrides::Other(ApiError::new(ErrorCode::InvalidConfig, it)));
         }
         let is_topic = matches!(self, ConfigResource::Topic(_));
         let (all, error) = match is_topic {
             true => (&catalogue.topics, ErrorCode::InvalidConfig),
             false => (&catalogue.brokers, ErrorCode::InvalidRequest),
         };
-        let refused = |reason: String| Err(ApiError::new(error, reason));
+        let refused = |reason: String| Err(InvalidOverrides::Other(ApiError::new(error, reason)));
         for (name, value) in overrides {
             // Also accepts topic settings of the other release, because a scenario may run on both ZooKeeper and KRaft.
             let known = all.get(name.as_str()).or_else(|| find_topic_key(name).filter(|_| is_topic));
@@ -80,7 +80,9 @@ impl ConfigResource<'_> {
                     let reason = "Cannot update these configs at default cluster level, broker id must be specified";
                     return refused(format!("{reason}: {names}"));
                 }
-                Some(known) if known.check(value).is_err() => return refused(known.error_message(value)),
+                Some(known) if known.check(value).is_err() => {
+                    return Err(InvalidOverrides::Value(ApiError::new(error, known.error_message(value))));
+                }
                 Some(_) if !is_topic && name == "listeners" => {
                     if let Some(invalid_listener) = value.split(',').map(str::trim).find(|it| !is_listener(it)) {
                         let shown = if catalogue.has_quorum { format!("[{value}]") } else { value.clone() };
@@ -91,10 +93,26 @@ impl ConfigResource<'_> {
                 Some(_) => {}
             }
         }
-        if is_topic {
-            TopicSettings::parse(brokers, overrides).map_err(|it| ApiError::new(error, it.to_string()))?;
+        if is_topic && let Err(problem) = TopicSettings::parse(brokers, overrides) {
+            return refused(problem.to_string());
         }
         Ok(())
+    }
+}
+
+/// The reason why [`ConfigResource::validate`] refuses overrides.
+#[derive(Debug)]
+pub enum InvalidOverrides {
+    /// A value of a topic or a broker has the wrong type or is out of its range: Kafka's `ConfigException`.
+    Value(ApiError),
+    /// Any other reason, such as an unknown name.
+    Other(ApiError),
+}
+
+impl From<InvalidOverrides> for ApiError {
+    fn from(invalid: InvalidOverrides) -> ApiError {
+        let (InvalidOverrides::Value(error) | InvalidOverrides::Other(error)) = invalid;
+        error
     }
 }
 

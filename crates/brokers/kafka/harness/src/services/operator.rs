@@ -124,7 +124,7 @@ async fn demote(admin: &Admin, task: &AdminTask) -> Result<(), ClientError> {
 /// Creates a topic, and retries until a broker describes it.
 async fn create_until_described(host: &Host, admin: &Admin, mut cause: EventId, topic: NewTopic, task: &AdminTask) {
     loop {
-        let on_error = |error| *task.last_error.borrow_mut() = Some(error);
+        let on_error = |error: client::ClientError| *task.last_error.borrow_mut() = Some(error.to_string());
         cause = create(host, admin, cause, std::slice::from_ref(&topic), on_error).await;
         // A topic whose replicas are still being deleted counts as existing, but no broker describes it.
         match admin.describe(cause, &[topic.name], REQUEST_TIMEOUT).await {

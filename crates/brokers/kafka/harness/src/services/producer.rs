@@ -50,7 +50,7 @@ pub async fn produce(host: Host, plan: &Rc<Plan>, producer_index: usize, index: 
         state: state.clone(),
     };
     let next = state.next_number(&host);
-    let delay = producer.delay.filter(|_| next.get() == 0);
+    let delay = if next.get() == 0 { producer.delay } else { None };
     let delay = Duration::from_nanos(delay.map_or(0, |delay| delay.nanos()));
     let mut schedule = SendSchedule::new(&host, plan, producer, &state.bursts, delay);
     let mut is_copy = false;

@@ -6,6 +6,7 @@ use client::{Admin, ClientConfig, ClientError, NewTopic};
 use host::Host;
 use plan::Plan;
 use trace::{EventId, Name, Partition};
+use wire::kafka::ErrorCode;
 
 use super::{SharedState, bootstrap, settings};
 
@@ -21,7 +22,7 @@ pub async fn create_topics(host: Host, plan: &Plan, state: SharedState) {
     let admin = Admin::new(host.clone(), bootstrap(plan), ClientConfig::default());
     let initial = plan.topics().iter().filter(|topic| !plan.is_created_by_a_fault(&topic.name));
     let topics: Vec<NewTopic> = initial.map(|topic| new_topic(plan, topic)).collect();
-    let on_error = |error| *state.setup_error.borrow_mut() = Some(error);
+    let on_error = |error| *state.setup_error.borrow_mut() = Some(explain_setup_error(plan, &error));
     let mut ready = EventId::ROOT;
     for chunk in split_into_requests(topics) {
         ready = create(&host, &admin, EventId::ROOT, &chunk, on_error).await;
@@ -32,6 +33,19 @@ pub async fn create_topics(host: Host, plan: &Plan, state: SharedState) {
     }
     state.setup_error.borrow_mut().take();
     state.topics_ready.set(Some(ready));
+}
+
+/// Adds the responsible setting, if known, to an error of topic creation.
+fn explain_setup_error(plan: &Plan, error: &ClientError) -> String {
+    let brokers = 1..=plan.machines().brokers;
+    let without_rack = brokers.clone().filter(|id| plan.machines().rack(*id).is_none()).count();
+    let (ClientError::Broker(code) | ClientError::Topic { error: code, .. }) = error else { return error.to_string() };
+    // With ZooKeeper, Kafka has no error code for this refusal.
+    let is_placement = matches!(code, ErrorCode::UnknownServerError | ErrorCode::InvalidReplicationFactor);
+    if (1..brokers.count()).contains(&without_rack) && is_placement {
+        return format!("{error} (not all brokers have rack information: set broker.rack on all brokers or on none)");
+    }
+    error.to_string()
 }
 
 /// The number of partitions that one request can create within its timeout, even with ZooKeeper, where each topic is
@@ -59,7 +73,7 @@ pub(super) async fn create(
     admin: &Admin,
     cause: EventId,
     topics: &[NewTopic],
-    on_error: impl Fn(String),
+    on_error: impl Fn(ClientError),
 ) -> EventId {
     // Kafka creates a topic only with the same number of replicas for each partition. Extra replicas are added by a
     // reassignment.
@@ -84,7 +98,7 @@ pub(super) async fn create(
 }
 
 /// Repeats a request until it succeeds, and reports every failure. Returns the response's event.
-async fn retry<F>(host: &Host, on_error: impl Fn(String), request: impl Fn() -> F) -> EventId
+async fn retry<F>(host: &Host, on_error: impl Fn(ClientError), request: impl Fn() -> F) -> EventId
 where
     F: Future<Output = Result<EventId, ClientError>>,
 {
@@ -92,7 +106,7 @@ where
         match request().await {
             Ok(response) => return response,
             Err(error) => {
-                on_error(error.to_string());
+                on_error(error);
                 host.sleep(RETRY_BACKOFF).await;
             }
         }

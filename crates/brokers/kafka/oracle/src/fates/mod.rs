@@ -140,7 +140,7 @@ fn row(ctx: &FinalContext, topic: Name, reader: Name, by_reason: Map<(Fate, Reas
         *counts.entry(*fate).or_default() += record_count.count;
     }
     let acked = counts.values().sum();
-    let mut row = FateRow { topic, reader, is_group, acked, counts, causes: Vec::new() };
+    let mut row = FateRow { topic, reader, readers: vec![reader], is_group, acked, counts, causes: Vec::new() };
     row.causes = cause::causes(ctx, &row, &by_reason);
     row
 }

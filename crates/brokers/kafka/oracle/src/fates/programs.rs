@@ -43,7 +43,8 @@ pub(super) fn row(ctx: &FinalContext, reading: &Reading, offsets: &mut Offsets) 
     causes.values().for_each(|cause| *counts.entry(cause.fate).or_default() += cause.count);
     let causes = causes.into_values().filter(|cause| !cause.why.is_empty()).collect();
     let (acked, is_group) = (counts.values().sum(), reading.is_declared_group);
-    (acked > 0).then_some(FateRow { topic: reading.topic, reader: reading.reader, is_group, acked, counts, causes })
+    let (topic, reader) = (reading.topic, reading.reader);
+    (acked > 0).then_some(FateRow { topic, reader, readers: vec![reader], is_group, acked, counts, causes })
 }
 
 fn fate(ctx: &FinalContext, reading: &Reading, (partition, offset): (Partition, i64), state: Disposition) -> Fate {

@@ -66,7 +66,9 @@ impl QueueHistory {
         let from_clients = plan.original.is_selected().then(|| FromClients::new(plan));
         let mut ends = flows::ends(plan);
         // An original reports no queue, so a program's copies are found only in the declared ones.
-        ends.extend(plan.queueing().queues.iter().filter(|_| plan.has_programs()).map(|it| Name::new(&it.name)));
+        if plan.has_programs() {
+            ends.extend(plan.queueing().queues.iter().map(|it| Name::new(&it.name)));
+        }
         QueueHistory { ends, has_all: plan.has_programs(), from_clients, ..QueueHistory::default() }
     }
 

@@ -28,6 +28,7 @@ pub static PROFILE: Profile = Profile {
     missing_confirms_note: Some(
         "A message that is sent without asking for a response counts as accepted once it is written.",
     ),
+    reason_has_expected_loss: true,
     story_roles: "primaries",
     notable_events: "fault or change of primary",
     leadership_event: "PrimaryChanged",

@@ -25,6 +25,7 @@ pub static PROFILE: Profile = Profile {
     committed_header: "committed",
     failed_with: "failed with",
     missing_confirms_note: None,
+    reason_has_expected_loss: false,
     story_roles: "leaders, ISRs",
     notable_events: "fault, election, ISR change or truncation",
     leadership_event: "LeadershipDecided",

@@ -29,6 +29,7 @@ pub static PROFILE: Profile = Profile {
     missing_confirms_note: Some(
         "Without confirms, a message counts as confirmed once it is written to the connection.",
     ),
+    reason_has_expected_loss: true,
     story_roles: "leaders",
     notable_events: "fault, election, ISR change or truncation",
     leadership_event: "QueueLeaderStarted",

@@ -25,7 +25,8 @@ pub fn confirm(arguments: &Confirm, mut plan: Plan) -> Result<Status, CliError> 
     plan.original.release = Some(release(arguments, &plan)?);
     let drafts = arguments.data.iter().flat_map(|data| FOLDERS.map(|folder| Draft::begin(&data.join(folder))));
     let drafts = drafts.collect::<Result<Vec<_>, _>>()?;
-    crate::input::originals::prepare(&RealPlan::for_original(&plan, &[]).plan)?;
+    let version = crate::input::originals::prepare(&RealPlan::for_original(&plan, &[]).plan)?;
+    let version = version.expect("the plan names a release");
     let built_in = Plan { original: Default::default(), ..plan.clone() };
     let ours = confirm::simulate(&mut plan).map_err(|error| match error {
         ConfirmError::Run(error) => CliError::from(error),
@@ -44,8 +45,7 @@ pub fn confirm(arguments: &Confirm, mut plan: Plan) -> Result<Status, CliError> 
     for (draft, (plan, outcome)) in drafts.into_iter().zip([(&built_in, &ours), (&real.plan, &theirs)]) {
         save(draft, plan, outcome)?;
     }
-    let title = theirs.record.original.as_ref().and_then(|it| it.releases.first()).expect("the run had an original");
-    report::print(arguments, &plan, title.rsplit(' ').next().unwrap_or(title), &comparison, [&ours, &theirs])
+    report::print(arguments, &plan, &version, &comparison, [&ours, &theirs])
 }
 
 /// The folder of the broker's own option, or else the plan's release, or else the version that the built-in brokers follow.

@@ -51,7 +51,7 @@ fn judge(
     result: &mut TestResult,
 ) -> Result<(), CliError> {
     let report = worker.run(job)?;
-    result.reason = report.outcome.record.verdict_line();
+    result.reason = crate::brokers::verdict_line(&report.outcome.record, report.outcome.system);
     result.wall_seconds = report.outcome.record.wall_seconds;
     result.set_checks(&report.outcome.record.checks, arguments.allow_incomplete);
     let mut report = match &report.error {

@@ -112,8 +112,9 @@ impl Suite {
         self.cases.retain_mut(|case| {
             let of_crash_points = case.is_crash_points.then(|| crash_points::without_faults(&case.plan));
             match originals::prepare(of_crash_points.as_ref().unwrap_or(&case.plan)) {
-                Ok(Some(original)) if renames => {
-                    case.snapshot = case.snapshot.as_deref().map(|path| on_release(path, &original.releases[0]));
+                Ok(Some(version)) if renames => {
+                    let release = format!("{} {version}", case.plan.system().title());
+                    case.snapshot = case.snapshot.as_deref().map(|path| on_release(path, &release));
                 }
                 Ok(_) => {}
                 Err(error) => {

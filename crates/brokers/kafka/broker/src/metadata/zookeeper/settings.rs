@@ -8,7 +8,7 @@ use super::controller::event::ControllerEvent;
 use super::shared::ZooKeeper;
 use super::znodes::{self, ConfigChange, Content, TopicConfig};
 use crate::config::definitions::catalogue;
-use crate::metadata::store::{ConfigEdit, ConfigOverrides, ConfigResource};
+use crate::metadata::store::{ConfigEdit, ConfigOverrides, ConfigResource, InvalidOverrides};
 use crate::request::ApiError;
 use crate::util::check_topic_name;
 
@@ -98,11 +98,11 @@ pub(super) async fn write(
 }
 
 /// Prefixes an invalid-value error with the topic, as Kafka does in ZooKeeper mode.
-fn add_resource_to_error(owner: ConfigResource<'_>, refused: ApiError) -> ApiError {
-    let ConfigResource::Topic(topic) = owner else { return refused };
-    if !refused.message.starts_with("Invalid value") {
-        return refused;
-    }
+fn add_resource_to_error(owner: ConfigResource<'_>, invalid: InvalidOverrides) -> ApiError {
+    let (topic, refused) = match (owner, invalid) {
+        (ConfigResource::Topic(topic), InvalidOverrides::Value(refused)) => (topic, refused),
+        (_, invalid) => return invalid.into(),
+    };
     let resource = format!("ConfigResource(type=TOPIC, name='{topic}')");
     ApiError { message: format!("Invalid config value for resource {resource}: {}", refused.message), ..refused }
 }
