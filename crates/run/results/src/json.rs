@@ -38,6 +38,7 @@ impl_json!(
     Vec<outcome::FlowRecord>,
     state::story::Story,
     Option<crate::explanation::Explanation>,
+    crate::sweep::LastSweep,
     crate::sweep::Line,
     crate::crash_points::Table,
     crate::crash_points::Cell,

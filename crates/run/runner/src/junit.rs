@@ -25,5 +25,5 @@ pub fn status(
 
 /// Returns a property for each check, with its result as the value.
 pub fn properties(checks: &Checks) -> impl Iterator<Item = Property> {
-    checks.iter().map(|check| Property::new(one_line(&check.name()), one_line(&check.describe_result())))
+    checks.for_display().map(|check| Property::new(one_line(&check.name()), one_line(&check.describe_result())))
 }

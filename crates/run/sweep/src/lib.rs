@@ -12,6 +12,7 @@ pub mod corpus;
 mod coverage;
 mod guided;
 mod items;
+pub mod last;
 pub mod ledger;
 mod merge;
 mod runs;

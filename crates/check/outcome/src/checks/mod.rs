@@ -84,6 +84,22 @@ impl Checks {
         self.0.iter()
     }
 
+    /// The entries for a reader. `always default` gets the result of the worst of its oracles, though its stored entry is only
+    /// about those that have no entry of their own.
+    pub fn for_display(&self) -> impl Iterator<Item = CheckRecord> {
+        let has_not_held =
+            |check: &&CheckRecord| check.result == CheckResult::Failed || check.conclusion() != Conclusion::Pass;
+        let oracles = self.iter().filter(|check| of_plan::is_in_default(check)).filter(has_not_held);
+        let worst = oracles.max_by_key(|check| check.significance());
+        self.iter().map(move |check| match worst {
+            Some(worst) if of_plan::is_default(check) && check.significance() < worst.significance() => {
+                let reason = format!("it includes {}", worst.subject);
+                CheckRecord { result: worst.result, required: worst.required, reason, ..check.clone() }
+            }
+            _ => check.clone(),
+        })
+    }
+
     /// Whether the list has no entry.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
@@ -144,6 +160,22 @@ mod tests {
         checks.mark_partial(&flow("a"));
         checks.mark_partial(&flow("b"));
         assert_eq!(checks.iter().map(|check| check.is_partial).collect::<Vec<_>>(), [true, false, false]);
+    }
+
+    #[test]
+    fn always_default_is_shown_with_the_result_of_its_worst_oracle() {
+        let always = |name| CheckRecord::held(CheckKind::Always, name);
+        let shown_beside = |other| {
+            let checks = Checks::from_iter([always("default"), other]);
+            checks.for_display().map(|check| check.describe_result()).next().unwrap()
+        };
+        assert_eq!(shown_beside(always("lost-write").failed("")), "failed");
+        assert_eq!(shown_beside(always("one-holder").failed("")), "failed");
+        assert_eq!(shown_beside(always("lost-write").failed("").optional()), "failed, as the scenario expects");
+        assert_eq!(shown_beside(always("lost-write").not_checked("")), "not checked: it includes lost-write");
+        assert_eq!(shown_beside(always("lost-write").not_checked("").optional()), "held");
+        assert_eq!(shown_beside(always("no oracle").failed("")), "held");
+        assert_eq!(shown_beside(flow("lost-write").failed("")), "held");
     }
 
     #[test]

@@ -1,11 +1,22 @@
 //! Derives the checks that a plan asks for, and those that a rewritten plan has lost.
 
-use plan::{Expect, Plan, Reference};
+use plan::{Expect, Plan, Reference, System};
 
 use super::{CheckKind, CheckRecord, Checks};
 
 /// The entry of `expect.always` that selects all oracles.
 pub(super) const DEFAULT: &str = "default";
+
+/// Whether this is the check `always default`.
+pub(super) fn is_default(check: &CheckRecord) -> bool {
+    check.kind == CheckKind::Always && check.subject == DEFAULT
+}
+
+/// Whether this is the check of an oracle that `default` selects on some system.
+pub(super) fn is_in_default(check: &CheckRecord) -> bool {
+    let mut oracles = System::ALL.iter().flat_map(|system| system.catalogue().oracles);
+    check.kind == CheckKind::Always && oracles.any(|oracle| oracle.slug == check.subject)
+}
 
 /// The checks of a plan, each as held.
 pub fn declared_checks(plan: &Plan) -> Vec<CheckRecord> {

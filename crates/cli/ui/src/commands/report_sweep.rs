@@ -27,7 +27,7 @@ pub fn pages(folder: &Path) -> Result<Option<Vec<Page>>, CliError> {
             all.push(line);
             Ok(())
         })?;
-        pages.push(Page::of_sweep(folder, &all));
+        pages.push(Page::of_sweep(folder, &all, sweep::last::read(folder)?.as_ref()));
     }
     Ok(Some(pages).filter(|pages| !pages.is_empty()))
 }

@@ -54,6 +54,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         is_verbose: arguments.verbose,
         junit: arguments.junit.as_deref(),
         ledger: &arguments.ledger,
+        out: Some(&out),
         warnings: describe_undrawn_faults(&scenarios),
     };
     // The JSON lines of an attempt whose checkpoints were rejected are not printed again.
@@ -186,6 +187,7 @@ pub fn merge(arguments: &Merge) -> Result<Status, CliError> {
         is_verbose: arguments.verbose,
         junit: junit.as_deref(),
         ledger,
+        out: None,
         warnings: Vec::new(),
     };
     let status = report.publish(&mut output::stdout(), &sweep::merge(&present, &absent)?)?;
@@ -201,6 +203,8 @@ struct Report<'a> {
     is_verbose: bool,
     junit: Option<&'a Path>,
     ledger: &'a Path,
+    /// The folder of the sweep. A merge has none.
+    out: Option<&'a Path>,
     /// The warnings about the sweep as a whole.
     warnings: Vec<String>,
 }
@@ -220,9 +224,12 @@ impl Report<'_> {
         } else {
             stdout.write_all(crate::screens::sweep::text(&summary, &program(), &known, self.is_verbose).as_bytes())?;
         }
-        // Write the file last, so that the summary is printed even if this fails.
+        // Write the files last, so that the summary is printed even if this fails.
         if let Some(path) = self.junit {
             junit::write(path, aggregate, &summary, self.allows_incomplete)?;
+        }
+        if let Some(folder) = self.out {
+            sweep::last::write(folder, aggregate, &summary, &known)?;
         }
         Ok(Status::of(summary.checks.conclusion(), self.allows_incomplete))
     }

@@ -38,9 +38,9 @@ mod tests {
     #[test]
     fn a_finding_is_one_command_whatever_its_text() {
         let explanation = Explanation { harm: "100%\n::stop-commands::x".into(), ..Explanation::default() };
-        let entry = Entry { name: "a,b::c".into(), explanation, ..Entry::default() };
+        let entry = Entry { name: "a,b::c".into(), label: "LOST".into(), explanation, ..Entry::default() };
         let text = of_pages(&[Page { entries: vec![Entry { file: "s.toml".into(), ..entry }], ..Page::default() }]);
-        assert!(text.starts_with("::error file=s.toml,line=1,title=a%2Cb%3A%3Ac::FINE: 100%25%0A"), "{text}");
+        assert!(text.starts_with("::error file=s.toml,line=1,title=a%2Cb%3A%3Ac::LOST: 100%25%0A"), "{text}");
         assert_eq!(text.lines().count(), 1);
     }
 }

@@ -36,7 +36,10 @@ fn article(page: &Page, link: Link<'_>, example: Example<'_>) -> Markup {
     html! {
         article {
             h1 { (page.title) }
-            div class={ "verdict " (if page.has_passed { "pass" } else { "fail" }) } { p.headline { (page.verdict) } }
+            div class={ "verdict " (if page.has_passed { "pass" } else { "fail" }) } {
+                p.headline { (page.verdict) }
+                @for reason in &page.reasons { p { (with_code(reason)) } }
+            }
             @if !page.entries.is_empty() || !page.fixed.is_empty() {
                 (section("Findings", html! {
                     @for it in &page.entries { (entry(it, link, example(it))) "\n" }
@@ -51,7 +54,7 @@ fn article(page: &Page, link: Link<'_>, example: Example<'_>) -> Markup {
 fn entry(entry: &Entry, link: Link<'_>, recording: Option<String>) -> Markup {
     html! {
         details.finding.known[entry.accepted.is_some()] open[entry.accepted.is_none()] {
-            summary { b { (entry.label()) } " " (entry.explanation.harm) " " span.quiet { (entry.status()) } }
+            summary { b { (entry.label) } " " (entry.explanation.harm) " " span.quiet { (entry.status()) } }
             p {
                 b { "When: " } (with_code(&entry.example))
                 @if let Some(name) = recording { " " button hidden data-open=(name) { "Replay" } }

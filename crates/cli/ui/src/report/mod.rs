@@ -299,7 +299,7 @@ fn oracles(record: &RunRecord) -> Markup {
         }
     };
     html! {
-        ul { @for check in record.checks.iter() { li { code { (check.name()) } ": " (check.describe_result()) } } }
+        ul { @for check in record.checks.for_display() { li { code { (check.name()) } ": " (check.describe_result()) } } }
         p { (active) " oracles made checks; " (record.oracles.len() - active) " had nothing to check." }
         details { summary { "Every oracle" } (numbers(&["oracle", "checks", "violations"], rows)) }
         @if !record.vacuous.is_empty() { p.quiet { "Proved nothing: " (record.vacuous.join("; ")) } }

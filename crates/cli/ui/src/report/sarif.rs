@@ -121,7 +121,7 @@ fn line_location(row: &CodeRow) -> Option<Value> {
 
 pub(super) fn message(entry: &Entry) -> String {
     let explanation = &entry.explanation;
-    let mut lines = vec![format!("{}: {}", entry.label(), explanation.headline()), format!("when: {}", entry.example)];
+    let mut lines = vec![format!("{}: {}", entry.label, explanation.headline()), format!("when: {}", entry.example)];
     let code = entry.code.iter().filter(|row| !row.is_caller);
     lines.extend(code.map(|row| format!("{} {}: {}", row.place(), row.text, row.remark)));
     if let Some(fix) = &explanation.fix {

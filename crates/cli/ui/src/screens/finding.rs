@@ -36,7 +36,7 @@ pub fn add(screen: &mut Screen, entry: &Entry, program: &str, is_verbose: bool) 
     let unlimited = Layout { indent: INDENT, max_lines: usize::MAX };
     let mut head = Screen::default();
     let title = format!("{} ({})", entry.explanation.harm, entry.status());
-    head.paragraph(AnsiColor::Red.on_default().bold(), &format!("{}  ", entry.label()), &title);
+    head.paragraph(AnsiColor::Red.on_default().bold(), &format!("{}  ", entry.label), &title);
     unlimited.add_labelled(&mut head, "when", &entry.example);
     let mut foot = Screen::default();
     entry.caveats.iter().for_each(|text| unlimited.add_labelled(&mut foot, "note", text));

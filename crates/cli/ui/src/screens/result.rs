@@ -50,7 +50,7 @@ pub fn screen(report: &Report, verbose: bool) -> Screen {
     }
     // The verdict explains the first check that is missing, and a failure may be the cause of all.
     match verbose {
-        true => checks(&mut screen, report.outcome.record.checks.iter()),
+        true => checks(&mut screen, Vec::from_iter(report.outcome.record.checks.for_display()).iter()),
         false => checks(
             &mut screen,
             report.outcome.record.checks.missing().skip(1).filter(|_| report.outcome.record.incomplete),

@@ -95,10 +95,7 @@ pub fn text(summary: &Summary, program: &str, known: &KnownFailures, is_verbose:
         }
     }
     text.extend(notes(summary).into_iter().map(line));
-    text.extend(summary.missing.iter().map(|missing| line(format!("missing: {missing}"))));
-    text.extend(summary.mismatches.iter().map(|seed| line(format!("   NOT DETERMINISTIC: {seed}"))));
-    let why = if summary.is_complete() { "" } else { " (not every seed was run)" };
-    text.extend(summary.unreached_marks.iter().map(|mark| line(format!("never reached: {mark}{why}"))));
+    text.extend(summary.describe_problems().into_iter().map(line));
     if is_verbose {
         for (signature, occasions) in &summary.exemptions {
             text += &line(format!("excused: {}% of {} checks of {signature}", occasions.percent(), occasions.total));

@@ -15,6 +15,8 @@ use crate::explanation::Explanation;
 pub struct Page {
     pub title: String,
     pub verdict: String,
+    /// The reasons for the verdict that no finding shows.
+    pub reasons: Vec<String>,
     pub has_passed: bool,
     /// Whether a finding that the page lacks is gone. That holds only for a whole table, or a shard of it, that has been finished.
     pub is_complete: bool,
@@ -35,11 +37,14 @@ pub struct Entry {
     pub file: String,
     /// The name of the known mistake, if the steps prove one.
     pub mistake: Option<String>,
-    pub outcome: Outcome,
+    /// The word before the harm, such as `LOST` in a table or `FAIL` in a sweep.
+    pub label: String,
     pub explanation: Explanation,
     /// For example `3 crash points`.
     pub count: String,
-    /// The reason for which the finding is accepted. `None` for a new one.
+    /// Whether a table has accepted the finding, or the ledger had it before a sweep. `None` if that was not stored.
+    pub is_known: Option<bool>,
+    /// The reason for which the finding is accepted, so that it does not fail its table.
     pub accepted: Option<String>,
     pub code: Vec<CodeRow>,
     /// The trial or the seed that the rest is about.
@@ -107,7 +112,6 @@ impl Entry {
         Entry {
             name: cause.name.clone(),
             mistake: cause.mistake.as_ref().map(|mistake| mistake.slug.to_string()),
-            outcome: violation.outcome,
             explanation: Explanation { command: violation.command(directory), ..violation.explain() },
             code: code_rows(&cause.marks),
             summary: violation.summary.clone(),
@@ -117,13 +121,13 @@ impl Entry {
         }
     }
 
-    pub fn label(&self) -> String {
-        self.outcome.label().to_uppercase()
-    }
-
     /// For example `3 crash points, new`.
     pub fn status(&self) -> String {
-        format!("{}, {}", self.count, if self.accepted.is_some() { "known" } else { "new" })
+        match self.is_known {
+            Some(true) => format!("{}, known", self.count),
+            Some(false) => format!("{}, new", self.count),
+            None => self.count.clone(),
+        }
     }
 }
 

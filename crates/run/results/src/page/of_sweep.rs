@@ -9,10 +9,11 @@ use outcome::Conclusion;
 use super::{Entry, GridCell, GridRow, Page, Tone};
 use crate::crash_points::Violation;
 use crate::explanation::Explanation;
-use crate::sweep::{Line, UNLIMITED_SEEDS};
+use crate::sweep::{LastSweep, Line};
 
 /// The number of a finding's runs that are listed.
 const MAX_RUNS: usize = 20;
+const NO_VERDICT: &str = "The sweep has not ended, or an earlier release ran it. `odradek merge` gives its verdict.";
 const CONCLUSIONS: [(Conclusion, &str); 4] = [
     (Conclusion::Pass, "passed"),
     (Conclusion::Fail, "failed"),
@@ -21,38 +22,40 @@ const CONCLUSIONS: [(Conclusion, &str); 4] = [
 ];
 
 impl Page {
-    /// The file of a resumed sweep also has earlier results. Only the last one of each run counts, and only for the last sweep's seeds.
-    pub fn of_sweep(folder: &Path, lines: &[Line]) -> Page {
-        let is_current = |line: &&Line| {
-            lines.last().is_some_and(|it| (&it.extent, &it.executable) == (&line.extent, &line.executable))
-        };
-        let latest: BTreeMap<_, &Line> =
-            lines.iter().filter(is_current).map(|line| ((line.name(), line.seed()), line)).collect();
-        let runs: Vec<&Line> = latest.into_values().filter(|line| !line.is_withdrawn).collect();
-        let failed = runs.iter().filter(|line| line.record.conclusion() != Conclusion::Pass).count();
-        let total =
-            lines.last().map(|line| line.total).filter(|it| (runs.len() as u64 + 1..UNLIMITED_SEEDS).contains(it));
-        let checks = "`odradek merge` gives the verdict of the whole sweep, which also needs all seeds, marks and repeated runs.";
-        let mut verdict = format!("{failed} of {} did not pass", counted(runs.len() as u64, "stored run"));
-        let has_fault = runs.iter().any(|line| line.record.faults > 0);
-        if failed == 0 && !has_fault {
-            verdict += ", but none had a fault";
-        }
-        Page {
+    /// The verdict is that of `last`. Without it, the page only counts the runs.
+    pub fn of_sweep(folder: &Path, lines: &[Line], last: Option<&LastSweep>) -> Page {
+        let runs = current_runs(lines, last);
+        let page = Page {
             title: format!("sweep in {}", folder.display()),
-            verdict,
-            has_passed: failed == 0 && has_fault,
-            entries: entries(folder, &runs),
+            entries: entries(folder, &runs, last),
             columns: CONCLUSIONS.iter().map(|(_, label)| (*label).to_owned()).collect(),
             rows: runs.chunk_by(|one, next| one.name() == next.name()).map(|runs| grid_row(folder, runs)).collect(),
-            notes: total
-                .map(|it| format!("The whole sweep has {it} runs."))
-                .into_iter()
-                .chain([checks.to_owned()])
-                .collect(),
             ..Page::default()
+        };
+        let Some(LastSweep { summary, .. }) = last else {
+            let failed = runs.iter().filter(|line| line.record.conclusion() != Conclusion::Pass).count();
+            let verdict = format!("No verdict: {failed} of {} did not pass", counted(runs.len() as u64, "stored run"));
+            return Page { verdict, reasons: vec![NO_VERDICT.to_owned()], ..page };
+        };
+        Page {
+            verdict: format!("{}. {}: {}", summary.verdict_label(), summary.runs_label(), summary.describe_counts()),
+            reasons: summary.describe_problems(),
+            has_passed: summary.checks.conclusion() == Conclusion::Pass,
+            notes: summary.warnings.iter().map(|warning| format!("warning: {warning}")).collect(),
+            ..page
         }
     }
+}
+
+/// The last result of each run of the last sweep. The file also has the results of earlier sweeps.
+fn current_runs<'a>(lines: &'a [Line], last: Option<&LastSweep>) -> Vec<&'a Line> {
+    let is_current = |line: &&Line| match last {
+        Some(last) => last.runs.contains(&line.key),
+        None => lines.last().is_some_and(|it| (&it.extent, &it.executable) == (&line.extent, &line.executable)),
+    };
+    let latest: BTreeMap<_, &Line> =
+        lines.iter().filter(is_current).map(|line| ((line.name(), line.seed()), line)).collect();
+    latest.into_values().filter(|line| !line.is_withdrawn).collect()
 }
 
 fn directory(folder: &Path, line: &Line) -> PathBuf {
@@ -67,7 +70,7 @@ fn has_directory(line: &Line) -> bool {
     !line.name_is_taken && line.guided.as_ref().is_none_or(|it| it.option.is_empty())
 }
 
-fn entries(folder: &Path, runs: &[&Line]) -> Vec<Entry> {
+fn entries(folder: &Path, runs: &[&Line], last: Option<&LastSweep>) -> Vec<Entry> {
     let mut groups: BTreeMap<String, (Violation, Vec<&Line>)> = BTreeMap::new();
     let mut failed: Vec<&&Line> = runs.iter().filter(|line| line.record.conclusion() != Conclusion::Pass).collect();
     // The first run of a group is its example.
@@ -86,6 +89,9 @@ fn entries(folder: &Path, runs: &[&Line]) -> Vec<Entry> {
         let mut entry = Entry::of(&violation, &directory(folder, lines[0]));
         (entry.count, entry.example) = (counted(lines.len() as u64, "run"), describe(lines[0]));
         entry.file.clone_from(&lines[0].file);
+        entry.label = lines[0].record.conclusion().label().to_owned();
+        let mut signatures = lines.iter().filter_map(|line| line.signature());
+        entry.is_known = last.map(|last| signatures.all(|signature| last.known.contains(&signature)));
         let again = format!("run {}", lines[0].run_arguments());
         let why = std::mem::replace(&mut entry.explanation.command, again);
         if has_directory(lines[0]) {

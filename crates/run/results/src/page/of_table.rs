@@ -16,6 +16,7 @@ impl Page {
         Page {
             title: format!("{}, seed {}: crash points", table.scenario, table.seed),
             verdict: table.verdict_line(),
+            reasons: Vec::new(),
             has_passed: table.checks.conclusion() == Conclusion::Pass,
             // Older builds did not store `is_finished`.
             is_complete: table.filter.is_empty()
@@ -66,7 +67,10 @@ fn entry(table: &Table, finding: &Finding) -> Entry {
     let members: Vec<Member> = finding.places.iter().map(|place| table.member(*place)).collect();
     let Member { row, failure, trial, violation, .. } = members[0];
     let mut entry = Entry::of(violation, &trial.directory);
-    (entry.name, entry.outcome, entry.accepted) = (finding.name.clone(), finding.outcome, finding.accepted.clone());
+    entry.name.clone_from(&finding.name);
+    entry.label = finding.outcome.label().to_uppercase();
+    entry.is_known = Some(finding.accepted.is_some());
+    entry.accepted.clone_from(&finding.accepted);
     (entry.count, entry.example) = (counted(finding.cells.len() as u64, "crash point"), describe(&members[0]));
     entry.file.clone_from(&table.file);
     let others: sorted::Set<&str> = members.iter().map(|it| it.violation.signature.as_str()).collect();

@@ -46,8 +46,9 @@ pub struct Signature {
     pub save: Option<String>,
 }
 
-/// The last line of `sweep --json`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+/// The last line of `sweep --json`. A page builds its findings and its grid from the runs, so those fields are not read.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Summary {
     /// Always `summary`.
     #[serde(rename = "type")]
@@ -92,8 +93,10 @@ pub struct Summary {
     #[serde(skip_serializing_if = "Map::is_empty")]
     pub flows: Map<String, FlowTotals>,
     /// Distinct failures, the most frequent first.
+    #[serde(skip_deserializing)]
     pub signatures: Vec<Signature>,
     /// The results of each variant. Empty if no scenario has variants.
+    #[serde(skip_deserializing)]
     pub variants: Vec<Row>,
     /// Marks reached, with their counts.
     pub marks: Map<String, u64>,
@@ -112,7 +115,7 @@ pub struct Summary {
 }
 
 /// The sums of a flow's counts, whether or not the scenario permits them.
-#[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 pub struct FlowTotals {
     pub inputs: u64,
     pub without_output: u64,
@@ -179,6 +182,15 @@ impl Summary {
             Conclusion::Error => "ERROR: some runs broke",
             conclusion => conclusion.label(),
         }
+    }
+
+    /// Describes the reasons against a pass that no single run shows, one line each.
+    pub fn describe_problems(&self) -> Vec<String> {
+        let why = if self.is_complete() { "" } else { " (not every seed was run)" };
+        let missing = self.missing.iter().map(|missing| format!("missing: {missing}"));
+        let mismatches = self.mismatches.iter().map(|seed| format!("   NOT DETERMINISTIC: {seed}"));
+        let unreached = self.unreached_marks.iter().map(|mark| format!("never reached: {mark}{why}"));
+        missing.chain(mismatches).chain(unreached).collect()
     }
 
     /// Counts the runs by their verdict, as in `3 passed, 1 failed, 0 broke`.

@@ -29,10 +29,11 @@ fn show_page(page: &Page, tokens: &Tokens, ui: &mut Ui, commands: &mut Vec<Comma
     } else {
         tokens.violation_text
     }));
+    page.reasons.iter().for_each(|reason| _ = ui.label(reason));
     ui.add_space(8.0);
     for (index, entry) in page.entries.iter().enumerate() {
         let colour = if entry.accepted.is_some() { tokens.waiting } else { tokens.violation_text };
-        let title = RichText::new(format!("{}  {} ({})", entry.label(), entry.explanation.harm, entry.status()))
+        let title = RichText::new(format!("{}  {} ({})", entry.label, entry.explanation.harm, entry.status()))
             .size(size::LARGE)
             .color(colour);
         let header = egui::CollapsingHeader::new(title)
