@@ -14,6 +14,7 @@ mod flows;
 mod incidents;
 mod keys;
 mod live_core;
+mod notes;
 mod random_streams;
 mod real_sockets;
 mod sabotage;
