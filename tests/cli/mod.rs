@@ -18,6 +18,7 @@ mod screen;
 pub mod serving;
 mod serving_tls;
 mod snapshots;
+mod steps;
 mod sweep_pages;
 mod sweeps;
 mod sweeps_guided;

@@ -1,9 +1,9 @@
 //! Tests a run's story and violations: each change has its time, and each failed expectation is traced to its cause.
 
 use plan::Plan;
+use results::explanation::{Explanation, Observed, StepKind};
 use scenario::{Options, Scenario};
 use sim::Outcome;
-use state::Causes;
 use trace::{Event, EventKind};
 
 use crate::support::{assert_contains, read_file, run_traced};
@@ -35,10 +35,12 @@ fn summary(event: &Event) -> &str {
     summary
 }
 
-/// Describes the root cause of the event, which is the last line of `--why`.
-fn root_cause(outcome: &Outcome, event: &Event) -> String {
-    let why = Causes::new(&outcome.events).why(event.id);
-    state::describe(state::system_of(&outcome.events), &why.last().expect("the event itself at least").kind)
+/// The text of the step that did the harm, as `--why` has it.
+fn failed_step(outcome: &Outcome, report: &Event) -> String {
+    let Outcome { events, story, harmed, .. } = outcome;
+    let run = Observed { system: state::system_of(events), events, story, harmed };
+    let steps = Explanation::of_report(run, report, None).expect("the event is a violation").steps;
+    steps.into_iter().find(|step| step.kind == StepKind::Failed).expect("one step does the harm").text
 }
 
 #[test]
@@ -76,13 +78,13 @@ fn the_story_summarises_an_internal_topic_after_the_user_topics() {
 
 #[test]
 #[ignore = "slow"]
-fn a_forbidden_state_is_traced_to_the_fault_that_caused_it() {
+fn a_forbidden_state_has_the_wait_or_the_change_that_reached_it_as_its_failed_step() {
     let outcome = run("forbidden-states", None);
     let blocked = violation(&outcome, "never/blocked(orders) > 15s");
     assert!(summary(blocked).contains("below min.insync.replicas=2"), "{}", summary(blocked));
-    assert_eq!(root_cause(&outcome, blocked), "fault second: crash broker-3");
+    assert_eq!(failed_step(&outcome, blocked), "shop begins to wait to write to orders/0");
     let alone = violation(&outcome, "never/isr(orders/0) == 1");
-    assert_eq!(root_cause(&outcome, alone), "fault second: crash broker-3");
+    assert_eq!(failed_step(&outcome, alone), "orders/0 gets the leader broker-1 and the ISR 1");
 }
 
 #[test]

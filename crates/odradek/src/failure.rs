@@ -126,11 +126,14 @@ fn explain_violation(outcome: &Outcome) -> Option<String> {
     let violation = outcome.events.iter().find(matches_signature)?;
     let system = state::system_of(&outcome.events);
     let history = render_record_history(system, &outcome.events, violation.cause).unwrap_or_default();
-    Some(format!("{history}Why:\n{}", shorten(&state::explain_event(system, &outcome.events, violation.id)?)))
+    Some(format!(
+        "{history}Why:\n{}",
+        shorten(&state::explain_event(system, &outcome.events, violation.id)?, violation.id)
+    ))
 }
 
 /// Leaves out the middle of a long chain. A service that sends one record after another has all of them in its chain.
-fn shorten(chain: &str) -> String {
+fn shorten(chain: &str, event: trace::EventId) -> String {
     const HEAD: usize = 16;
     const TAIL: usize = 6;
     let lines: Vec<&str> = chain.lines().collect();
@@ -138,9 +141,5 @@ fn shorten(chain: &str) -> String {
         return chain.to_owned();
     }
     let (head, tail) = (lines[..HEAD].join("\n"), lines[lines.len() - TAIL..].join("\n"));
-    format!(
-        "{head}\n{:>8} {} more lines, which the command `why` below prints\n{tail}\n",
-        "...",
-        lines.len() - HEAD - TAIL
-    )
+    format!("{head}\n{:>8} {} more lines, which `--why {event}` prints\n{tail}\n", "...", lines.len() - HEAD - TAIL)
 }

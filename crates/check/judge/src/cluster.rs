@@ -6,7 +6,10 @@ use plan::Plan;
 use sorted::Set;
 use trace::{Event, EventRange, Name, Partition};
 
-use crate::{ChangedBody, Context, EndOfRun, FateRow, Finding, LivenessExemption, OracleReport, OracleStats, Summary};
+use crate::{
+    ChangedBody, Context, EndOfRun, FateRow, Finding, HarmedRecord, LivenessExemption, OracleReport, OracleStats,
+    Summary,
+};
 
 /// The oracles of any system that check only what a built-in client reports, or what a program may never do.
 const DEPEND_ON_CLIENTS: [&str; 16] = [
@@ -56,6 +59,11 @@ pub trait ClusterJudge {
 
     /// The fate of every acknowledged record. Call after [`ClusterJudge::finish`].
     fn fates(&self) -> &[FateRow];
+
+    /// Takes the records behind the counts of harms. [`ClusterJudge::finish`] lists them only if an oracle has found a violation.
+    fn take_harmed(&mut self) -> Vec<HarmedRecord> {
+        Vec::new()
+    }
 
     /// The counts of each oracle that runs, in the order of reports.
     fn stats(&self) -> Vec<&OracleStats>;

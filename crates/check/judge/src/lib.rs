@@ -7,6 +7,7 @@ mod context;
 mod fate;
 mod fault_period;
 mod finding;
+mod harmed;
 mod health;
 mod kafka;
 mod latency;
@@ -26,6 +27,7 @@ pub use finding::{
     EndOfRun, Finding, Findings, FreshRead, KnownCause, KnownCauses, LivenessExemption, OracleReport, OracleStats,
     ScannedBatch, ScannedReplica, ViolationDraft,
 };
+pub use harmed::{Harm, HarmedRecord};
 pub use health::{ActiveFault, FaultEffect, Health, LinkStatus, NodeStatus};
 pub use kafka::{AbortReason, GroupRow, RecoverySpec, ShareGroupSpec, Tombstones};
 pub use latency::Latency;

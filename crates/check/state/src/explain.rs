@@ -23,25 +23,14 @@ pub fn format_event(system: System, event: &Event) -> String {
     one_line(&line).into_owned()
 }
 
-/// Formats an event's causal chain, from the event back to the fault behind it. `None` if `events` does not contain the
+/// Formats an event's causal chain, the effect first. `None` if `events` does not contain the
 /// event.
 pub fn explain_event(system: System, events: &[Event], of: EventId) -> Option<String> {
-    let causes = Causes::new(events);
-    let (chain, suspect) = causes.explain(of);
+    let chain = Causes::new(events).why(of);
     if chain.is_empty() {
         return None;
     }
-    let mut out = format_chain(system, events, &chain);
-    if let Some(fault) = suspect {
-        out += &format!("the last fault before it:\n{}\n", format_event(system, fault));
-    }
-    for (proof, fault) in causes.other_evidence(of) {
-        out += &format!("and what else proves it:\n{}\n", format_event(system, proof));
-        if fault.id != proof.id {
-            out += &format!("{}\n", format_event(system, fault));
-        }
-    }
-    Some(out)
+    Some(format_chain(system, events, &chain))
 }
 
 /// Formats a chain. Collapses consecutive transport events into one line, and only counts the events before the chaos

@@ -19,7 +19,7 @@ mod table;
 mod tests;
 mod text;
 
-pub use causes::{Causes, chain, may_silence};
+pub use causes::{Causes, chain, index_of, may_silence};
 pub use columns::{Columns, SCREEN_WIDTH};
 pub use describe::activemq::limit_name;
 pub use describe::kafka::explain_error;

@@ -41,6 +41,11 @@ impl VerdictFile<&RunRecord> {
 }
 
 impl VerdictFile {
+    /// The record with its explanation, if it has one.
+    pub fn explained(&self) -> Option<(&RunRecord, &Explanation)> {
+        Some((&self.record, self.explanation.as_ref()?))
+    }
+
     #[inline(never)]
     pub fn from_json(text: &[u8]) -> serde_json::Result<VerdictFile> {
         serde_json::from_slice(text)

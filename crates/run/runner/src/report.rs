@@ -3,7 +3,7 @@
 use outcome::{CheckRecord, Checks, RunRecord, Verdict, ViolationRecord};
 use plan::secrets::Masker;
 use plan::{Plan, System};
-use results::explanation::Explanation;
+use results::explanation::{Explanation, Observed, report_of, worst_violation};
 use serde::{Deserialize, Serialize};
 use sim::Outcome;
 
@@ -53,7 +53,7 @@ impl Report {
     /// A report without costs.
     pub fn new(plan: &Plan, outcome: Outcome) -> Report {
         Report {
-            explanation: Explanation::of_run(plan, &outcome.record, &outcome.story),
+            explanation: explain(plan, &outcome),
             chaos_start: plan.phases.chaos_starts().nanos(),
             lacks_confirms: plan.producers.iter().flat_map(|it| &it.publisher).any(|publisher| !publisher.confirms)
                 || outcome.programs.lacks_confirms,
@@ -106,6 +106,26 @@ impl Report {
     }
 }
 
+/// Explains a run without a further run. The steps of a cluster need the outcome's events.
+fn explain(plan: &Plan, outcome: &Outcome) -> Option<Explanation> {
+    let Outcome { record, story, harmed, events, .. } = outcome;
+    let mut explanation = Explanation::of_run(plan, record, story)?;
+    let Some(violation) = worst_violation(record) else { return Some(explanation) };
+    explanation.add_affected(violation, story, harmed);
+    if explanation.steps.is_empty()
+        && let Some(report) = report_of(events, violation)
+    {
+        explanation.add_steps(Observed { system: plan.system(), events, story, harmed }, Some(report));
+    }
+    Some(explanation)
+}
+
+/// Whether [`Report::new`] would take the steps of its explanation from the run's events.
+pub(crate) fn needs_events(plan: &Plan, outcome: &Outcome) -> bool {
+    !outcome.record.violations.is_empty()
+        && Explanation::of_run(plan, &outcome.record, &outcome.story).is_some_and(|it| it.steps.is_empty())
+}
+
 /// Builds the record of a run for which the worker returned no report.
 pub fn error_record(job: &Job<'_>, error: &WorkerError) -> RunRecord {
     let plan = job.plan;
@@ -139,7 +159,7 @@ pub fn error_record(job: &Job<'_>, error: &WorkerError) -> RunRecord {
 
 /// Returns the violation that a result leads with, and its number counted from 1.
 pub fn main_violation(record: &RunRecord) -> Option<(usize, &ViolationRecord)> {
-    let worst = results::explanation::worst_violation(record)?;
+    let worst = worst_violation(record)?;
     (1..).zip(&record.violations).find(|(_, violation)| std::ptr::eq(*violation, worst))
 }
 

@@ -10,14 +10,19 @@ use std::sync::mpsc::sync_channel;
 use std::thread::{self, JoinHandle};
 
 use plan::Plan;
+use results::explanation::is_needed_for_steps;
 use sim::Outcome;
-use trace::{Event, EventKind, EventSink, Header, TraceReader, TraceWriter};
+use sorted::Set;
+use trace::{Event, EventId, EventKind, EventSink, Header, TraceReader, TraceWriter};
 
 use crate::build;
 use crate::files::output::{Kind, OutputFile};
 
 /// The number of chunks of events by which the run may be ahead of the writing thread.
 const MAX_WAITING_CHUNKS: usize = 4;
+
+/// The number of events above which a trace is not read back for the steps of its explanation. `show --why` still finds them.
+const MAX_READ_EVENTS: u64 = 3_000_000;
 
 /// A thread that serializes and compresses the events of one run.
 pub struct SpoolWriter {
@@ -59,12 +64,18 @@ impl SpoolWriter {
 fn write_chunks(file: File, header: Header, chunks: impl Iterator<Item = Vec<Event>>) -> io::Result<Spool> {
     let mut writer = TraceWriter::new(file, &header, true)?;
     let (mut events, mut violations) = (0, 0);
+    let mut cited = Set::new();
     for chunk in chunks.take_while(|chunk| !chunk.is_empty()) {
         writer.lines(&trace::lines_of(&chunk))?;
         events += chunk.len() as u64;
-        violations += chunk.iter().filter(|event| matches!(event.kind, EventKind::Violation { .. })).count();
+        for event in &chunk {
+            if let EventKind::Violation { evidence, .. } = &event.kind {
+                violations += 1;
+                cited.extend(evidence.iter().copied().chain([event.cause]));
+            }
+        }
     }
-    Ok(Spool { file: writer.finish()?, header, events, violations })
+    Ok(Spool { file: writer.finish()?, header, events, violations, cited })
 }
 
 /// Returns a sink that discards its events at once, for a run that records a trace and writes no file.
@@ -83,9 +94,33 @@ pub struct Spool {
     events: u64,
     /// The number of violations among the events.
     pub violations: usize,
+    /// The causes and the evidence of the violations.
+    cited: Set<EventId>,
 }
 
 impl Spool {
+    /// Reads the events that the steps of an explanation need, without the texts of records.
+    pub fn read_for_steps(&self) -> io::Result<Vec<Event>> {
+        let mut events = Vec::new();
+        if self.events > MAX_READ_EVENTS {
+            return Ok(events);
+        }
+        let mut spooled = &self.file;
+        spooled.rewind()?;
+        for event in TraceReader::new(spooled).map_err(io::Error::other)? {
+            let mut event = event.map_err(io::Error::other)?;
+            if let EventKind::RecordSent { text, .. } | EventKind::MessagePublished { text, .. } = &mut event.kind
+                && !self.cited.contains(&event.id)
+            {
+                text.0 = None;
+            }
+            if is_needed_for_steps(&event.kind) || self.cited.contains(&event.id) {
+                events.push(event);
+            }
+        }
+        Ok(events)
+    }
+
     /// Creates or replaces a trace file.
     pub fn copy_to(&self, path: &Path, plan: &Plan, outcome: &Outcome) -> io::Result<()> {
         // The number of events that a ring has dropped and the hashes of a program's files are known only now.

@@ -48,6 +48,9 @@ pub struct Outcome {
     /// The output, warnings and files of the plan's programs.
     #[serde(skip)]
     pub programs: ProgramLog,
+    /// The records behind the counts of harms, if an oracle has found a violation.
+    #[serde(skip)]
+    pub harmed: Vec<judge::HarmedRecord>,
     /// The events that the trace mode kept.
     #[serde(skip)]
     pub events: Vec<Event>,
@@ -65,6 +68,7 @@ impl Outcome {
         let guarantees = Guarantees::of(plan, &recording.results.guarantees);
         let measures = recording.measures;
         let coverage = recording.results.coverage.take();
+        let harmed = std::mem::take(&mut recording.results.harmed);
         let Concluded { mut record, story, counts, services } =
             harness::conclude::conclude(plan, components(plan).subject(), request.variant.as_deref(), recording);
         record.again.clone_from(&request.again);
@@ -78,6 +82,7 @@ impl Outcome {
             guarantees,
             measures,
             coverage,
+            harmed,
             events,
             ..Outcome::default()
         }

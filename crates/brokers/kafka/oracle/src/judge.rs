@@ -78,6 +78,7 @@ pub struct KafkaJudge {
     /// For each kind of traffic, the indexes in `slots` of the oracles that subscribe to it.
     subscribers: [Vec<usize>; Traffic::ALL.len()],
     fates: Vec<FateRow>,
+    harmed: Vec<judge::HarmedRecord>,
 }
 
 impl KafkaJudge {
@@ -95,7 +96,15 @@ impl KafkaJudge {
             subscribed.map(|(index, _)| index).collect()
         });
         let tally = KafkaTally::new(&context);
-        KafkaJudge { context, world: World::default(), tally, slots, subscribers, fates: Vec::new() }
+        KafkaJudge {
+            context,
+            world: World::default(),
+            tally,
+            slots,
+            subscribers,
+            fates: Vec::new(),
+            harmed: Vec::new(),
+        }
     }
 
     pub(crate) fn set_timing(&mut self, timing: Timing) {
@@ -220,7 +229,7 @@ impl ClusterJudge for KafkaJudge {
         // Only the liveness oracle distinguishes a partition that cannot recover from one that should have.
         let checks_core = self.context.core.is_some() && self.slots.iter().any(|slot| slot.id == OracleId::Liveness);
         self.tally.finish_with(unfiltered, checks_core.then_some(&excused));
-        let KafkaJudge { world, tally, context, slots, fates: saved_fates, .. } = self;
+        let KafkaJudge { world, tally, context, slots, fates: saved_fates, harmed, .. } = self;
         let records = &tally.records;
         let reads =
             unfiltered.reads.iter().zip(&records.read_stats).filter(|(read, _)| !excused.contains(&read.partition));
@@ -236,13 +245,16 @@ impl ClusterJudge for KafkaJudge {
             fates: &[],
             reported: Vec::new(),
         };
-        let fates = fates::compute(&ctx);
+        let fates = fates::compute(&ctx, &mut |_, _, _, _| {});
         let mut ctx = FinalContext { fates: &fates, ..ctx };
-        for OracleSlot { id, oracle, stats } in slots {
+        for OracleSlot { id, oracle, stats } in slots.iter_mut() {
             oracle.finish(&ctx, &mut Findings { stats, context, out: findings, causes: ctx.world });
             if stats.violations + stats.allowed > 0 {
                 ctx.reported.push(*id);
             }
+        }
+        if slots.iter().any(|slot| slot.stats.violations > 0) {
+            *harmed = crate::harmed::list(&ctx);
         }
         drop(ctx);
         *saved_fates = fates;
@@ -250,6 +262,10 @@ impl ClusterJudge for KafkaJudge {
 
     fn take_tally(&mut self) -> Box<dyn ClusterTally> {
         Box::new(std::mem::replace(&mut self.tally, KafkaTally::new(&self.context)))
+    }
+
+    fn take_harmed(&mut self) -> Vec<judge::HarmedRecord> {
+        std::mem::take(&mut self.harmed)
     }
 
     fn fates(&self) -> &[FateRow] {

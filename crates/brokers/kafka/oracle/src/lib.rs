@@ -8,6 +8,7 @@ mod fates;
 mod final_read;
 mod fold;
 mod group_tally;
+mod harmed;
 mod history;
 mod invariant;
 mod judge;

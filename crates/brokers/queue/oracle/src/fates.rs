@@ -63,7 +63,7 @@ impl QueueTally {
         FateRow { topic: queue, reader, readers, is_group: false, acked: 0, counts: Map::new(), causes: Vec::new() }
     }
 
-    fn fate(&self, account: &Account) -> Option<MessageFate> {
+    pub(crate) fn fate(&self, account: &Account) -> Option<MessageFate> {
         let (ledger, queue) = (&self.ledger, account.queue);
         let life = &ledger.messages[account.message];
         let mut event = (EventId::ROOT, 0);

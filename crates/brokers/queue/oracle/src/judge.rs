@@ -119,6 +119,7 @@ pub struct QueueJudge {
     recovery: Option<Box<Recovery>>,
     changed_bodies: Vec<ChangedBody>,
     fates: Vec<FateRow>,
+    harmed: Vec<judge::HarmedRecord>,
 }
 
 impl QueueJudge {
@@ -147,6 +148,7 @@ impl QueueJudge {
             recovery,
             changed_bodies: Vec::new(),
             fates: Vec::new(),
+            harmed: Vec::new(),
         }
     }
 
@@ -237,10 +239,17 @@ impl ClusterJudge for QueueJudge {
             recovery.drafts().for_each(|draft| findings.raise(draft));
         }
         self.fates = tally.fate_rows();
+        if self.slots.iter().any(|slot| slot.stats.violations > 0) {
+            self.harmed = crate::harmed::list(tally);
+        }
     }
 
     fn take_tally(&mut self) -> Box<dyn ClusterTally> {
         Box::new(std::mem::replace(&mut self.tally, empty_tally(&self.context)))
+    }
+
+    fn take_harmed(&mut self) -> Vec<judge::HarmedRecord> {
+        std::mem::take(&mut self.harmed)
     }
 
     fn fates(&self) -> &[FateRow] {

@@ -8,6 +8,7 @@ mod checks;
 mod context;
 mod failures;
 mod fates;
+mod harmed;
 mod history;
 mod judge;
 mod ledger;

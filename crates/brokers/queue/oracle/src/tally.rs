@@ -57,9 +57,7 @@ impl ClusterTally for QueueTally {
     }
 
     fn summary(&self) -> Summary {
-        let deliveries = first_deliveries(&self.ledger, &|_| true);
-        let late: Set<(usize, Name)> =
-            deliveries.iter().filter(|it| it.overtaken_by.is_some()).map(|it| (it.message, it.queue)).collect();
+        let late = self.overtaken();
         let mut summary = Summary { readers: self.reader_rows(), queues: self.queue_rows(), ..Summary::default() };
         summary.programs = self.ledger.program_rows();
         let (mut clients, mut queues) = (Map::<(Name, Name), Totals>::new(), Map::<Name, Totals>::new());
@@ -122,6 +120,12 @@ impl QueueTally {
     /// The events of a message, by its id.
     pub fn message(&self, id: u64) -> Option<&MessageLife> {
         self.ledger.messages.get(&id)
+    }
+
+    /// The messages that a consumer got after a later one of their publisher, each as its index with the queue.
+    pub(crate) fn overtaken(&self) -> Set<(usize, Name)> {
+        let deliveries = first_deliveries(&self.ledger, &|_| true);
+        deliveries.iter().filter(|it| it.overtaken_by.is_some()).map(|it| (it.message, it.queue)).collect()
     }
 
     /// The counts of one message in one queue, each 0 or 1.

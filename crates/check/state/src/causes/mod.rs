@@ -1,11 +1,9 @@
-//! Traces an event back through its causes to the fault behind it.
+//! Traces an event back through its recorded causes.
 
 mod activemq;
 pub(crate) mod kafka;
-mod queue;
 mod silence;
 
-use sorted::Set;
 use trace::{Event, EventId, EventKind};
 
 pub use self::silence::may_silence;
@@ -25,18 +23,23 @@ pub fn chain(events: &[Event], of: EventId) -> Vec<&Event> {
     links
 }
 
-/// Looks up an event by id. Relies on the ids in `events` being consecutive.
+/// The index of the event with this id. `events` must be sorted by id.
+pub fn index_of(events: &[Event], id: EventId) -> Option<usize> {
+    // The ids of a whole trace are consecutive.
+    let guess = usize::try_from(id.0.checked_sub(events.first()?.id.0)?).ok()?;
+    if events.get(guess).is_some_and(|event| event.id == id) {
+        return Some(guess);
+    }
+    events.binary_search_by_key(&id, |event| event.id).ok()
+}
+
 fn find(events: &[Event], id: EventId) -> Option<&Event> {
-    let first = events.first()?.id.0;
-    let index = usize::try_from(id.0.checked_sub(first)?).ok()?;
-    events.get(index).filter(|event| event.id == id)
+    Some(&events[index_of(events, id)?])
 }
 
 /// Finds the causes of a trace's events.
 pub struct Causes<'a> {
     pub(crate) events: &'a [Event],
-    /// Optional sorted indexes of the `FaultBegan` and `FaultEnded` events, which avoid scanning a long trace.
-    pub(crate) faults: Option<&'a [u32]>,
     /// Optional sorted indexes of the events that match [`may_silence`].
     pub(crate) silences: Option<&'a [u32]>,
 }
@@ -44,12 +47,7 @@ pub struct Causes<'a> {
 impl<'a> Causes<'a> {
     /// Queries `events`, which must be sorted by id.
     pub fn new(events: &'a [Event]) -> Causes<'a> {
-        Causes { events, faults: None, silences: None }
-    }
-
-    /// Like [`Causes::new`], with the sorted indexes of all `FaultBegan` and `FaultEnded` events for faster queries.
-    pub fn with_faults(events: &'a [Event], faults: &'a [u32]) -> Causes<'a> {
-        Causes { events, faults: Some(faults), silences: None }
+        Causes { events, silences: None }
     }
 
     /// Adds the sorted indexes of all events that match [`may_silence`], for faster queries.
@@ -62,106 +60,41 @@ impl<'a> Causes<'a> {
         find(self.events, id)
     }
 
-    /// The events from `of` back to the fault behind it, effect first. Without such a fault, the whole causal chain.
+    /// The chain of `of`, effect first, up to the first fault.
     ///
-    /// If a violation's own chain contains no fault, the chain of its evidence is used.
+    /// The recorded cause of a timeout is the last frame sent or received, which does not show why no more arrived. Where a node acted
+    /// because a peer went silent, the chain ends with the events that show the silence.
     pub fn why(&self, of: EventId) -> Vec<&'a Event> {
-        // Chains normally stop at a fault. The fault's trigger is shown only if the query is about the fault itself.
+        // The trigger of a fault is shown only if the query is about the fault itself.
         if self.event(of).is_some_and(is_fault) {
             return chain(self.events, of);
         }
-        let steps = self.trace_back(of);
-        let Some(EventKind::Violation { evidence, .. }) = steps.first().map(|event| &event.kind) else { return steps };
-        if leads_to_fault(&steps) {
-            return steps;
-        }
-        let Some(proof) =
-            evidence.iter().rev().map(|event| self.trace_back(*event)).find(|proof| leads_to_fault(proof))
-        else {
-            return steps;
-        };
-        let own_steps = steps.into_iter().take(2).filter(|event| !proof.iter().any(|other| other.id == event.id));
-        own_steps.collect::<Vec<_>>().into_iter().chain(proof.iter().copied()).collect()
-    }
-
-    /// Returns [`Causes::why`] and, if that contains no fault, a suspect: the last fault that began before the event.
-    /// For a violation, this means before the event that caused it, not before it was detected.
-    pub fn explain(&self, of: EventId) -> (Vec<&'a Event>, Option<&'a Event>) {
-        let steps = self.why(of);
-        let Some(event) = steps.first().copied().filter(|_| !leads_to_fault(&steps)) else { return (steps, None) };
-        let trigger = self.event(event.cause).filter(|_| matches!(event.kind, EventKind::Violation { .. }));
-        let before = trigger.unwrap_or(event).id;
-        let suspect = match self.faults {
-            Some(indexes) => {
-                last_fault_before(indexes.iter().filter_map(|index| self.events.get(*index as usize)), before)
+        let mut reasons = Vec::new();
+        let mut next = self.event(of);
+        while let Some(event) = next {
+            reasons.push(event);
+            let cause = self.event(event.cause).filter(|cause| cause.id < event.id);
+            let mut ending = self.find_election(event);
+            if let Some(cause) = cause.filter(|_| ending.is_empty()) {
+                ending = self.find_silence(cause, event);
             }
-            None => last_fault_before(self.events.iter(), before),
-        };
-        (steps, suspect)
-    }
-
-    /// The evidence of violation `of` that leads to other faults than its main chain does, as pairs of evidence and
-    /// fault.
-    pub fn other_evidence(&self, of: EventId) -> Vec<(&'a Event, &'a Event)> {
-        let Some(EventKind::Violation { evidence, .. }) = self.event(of).map(|event| &event.kind) else {
-            return Vec::new();
-        };
-        let fault_behind = |steps: &[&'a Event]| steps.iter().copied().find(|event| is_fault(event));
-        let Some(primary) = fault_behind(&self.why(of)) else { return Vec::new() };
-        let mut known = Set::from([primary.id]);
-        let others = evidence
-            .iter()
-            .rev()
-            .filter_map(|proof| Some((self.event(*proof)?, fault_behind(&self.trace_back(*proof))?)));
-        others.filter(|(_, fault)| known.insert(fault.id)).collect()
-    }
-
-    /// The chain of `of` up to the first fault. Where a node acted because a peer went silent, includes the reason for
-    /// the silence.
-    ///
-    /// The recorded cause of a timeout is the last frame sent or received, which does not show why no more arrived.
-    /// Such a gap is traced to the stop of the peer's process, or to the first frame between the two nodes that was
-    /// held or dropped.
-    fn trace_back(&self, of: EventId) -> Vec<&'a Event> {
-        let chain = chain(self.events, of);
-        let mut reasons: Vec<&Event> = Vec::with_capacity(chain.len());
-        let mut known = Set::new();
-        for (index, event) in chain.iter().enumerate() {
-            let mut silence = self.find_takeover_fault(event);
-            if let Some(cause) = chain.get(index + 1).filter(|_| silence.is_empty()) {
-                silence = self.find_silence(cause, event);
+            if is_fault(event) || !ending.is_empty() {
+                reasons.extend(ending);
+                break;
             }
-            let fault = || self.find_expulsion_fault(event).or_else(|| self.find_unreachable_fault(event));
-            let silence = if silence.is_empty() { fault().into_iter().collect() } else { silence };
-            for reason in std::iter::once(*event).chain(silence) {
-                if known.insert(reason.id) {
-                    reasons.push(reason);
-                }
-                if is_fault(reason) {
-                    return reasons;
-                }
-            }
-        }
-        let fencing = reasons.iter().enumerate().find_map(|(index, event)| Some((index, self.find_fencing(event)?)));
-        if let Some((index, steps)) = fencing {
-            reasons.truncate(index + 1);
-            reasons.extend(steps);
+            next = self.find_lock_release(event).or(cause);
         }
         reasons
+    }
+
+    /// The events before this one.
+    fn before(&self, event: &Event) -> &'a [Event] {
+        &self.events[..self.events.partition_point(|other| other.id < event.id)]
     }
 }
 
 fn is_fault(event: &Event) -> bool {
     matches!(event.kind, EventKind::FaultBegan { .. })
-}
-
-fn leads_to_fault(steps: &[&Event]) -> bool {
-    steps.iter().any(|event| is_fault(event))
-}
-
-/// The last fault among `events` that began before the event `before`.
-fn last_fault_before<'a>(events: impl DoubleEndedIterator<Item = &'a Event>, before: EventId) -> Option<&'a Event> {
-    events.rev().find(|event| event.id < before && is_fault(event))
 }
 
 #[cfg(test)]
@@ -229,61 +162,18 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_that_is_itself_further_evidence_is_explained_in_one_line() {
-        let (name, evidence) = (Name::new("flow"), Box::new(vec![EventId(1), EventId(2)]));
-        let events = events_of(&[
-            ("world", 0, began("cut", "partition", "api-0")),
-            ("world", 0, began("kill", "kill-client", "api-0")),
-            (
-                "world",
-                2,
-                EventKind::Violation {
-                    oracle: name,
-                    signature: name,
-                    subject: trace::Subject::Run,
-                    summary: "lost".into(),
-                    evidence,
-                },
-            ),
-        ]);
-        let text = crate::explain_event(plan::System::Kafka, &events, EventId(3)).unwrap();
-        assert_eq!(text.matches("fault cut").count(), 1, "{text}");
-    }
-
-    fn violation(evidence: &[u64]) -> EventKind {
-        let (oracle, signature) = (Name::new("lost-write"), Name::new("lost-write/x"));
-        let evidence = Box::new(evidence.iter().map(|id| EventId(*id)).collect());
-        EventKind::Violation {
-            oracle,
-            signature,
-            subject: trace::Subject::Run,
-            summary: "a record is lost".into(),
-            evidence,
-        }
-    }
-
-    #[test]
-    fn a_violation_without_a_fault_in_its_chain_is_explained_by_its_evidence() {
-        let stopped = EventKind::NodeStopped { reason: trace::StopReason::Crash };
-        let events = events_of(&[
-            ("world", 0, began("f", "crash", "broker-1")),
-            ("broker-1", 1, stopped),
-            ("shop-0", 0, EventKind::RunEnded),
-            ("world", 3, violation(&[2, 3])),
-        ]);
-        let (why, suspect) = Causes::new(&events).explain(EventId(4));
-        assert_eq!((ids(&why), suspect), (vec![4, 3, 2, 1], None));
-    }
-
-    #[test]
-    fn without_a_causal_link_the_suspect_is_the_last_fault_before_the_cause() {
+    fn an_active_fault_without_a_causal_link_is_not_named() {
         let events = events_of(&[
             ("world", 0, began("early", "crash", "broker-1")),
             ("shop-0", 0, EventKind::RunEnded),
-            ("world", 0, began("late", "crash", "broker-2")),
-            ("world", 2, violation(&[])),
+            ("shop-0", 2, EventKind::RunEnded),
         ]);
-        let (why, suspect) = Causes::new(&events).explain(EventId(4));
-        assert_eq!((ids(&why), suspect.map(|fault| fault.id.0)), (vec![4, 2], Some(1)));
+        assert_eq!(ids(&Causes::new(&events).why(EventId(3))), [3, 2]);
+    }
+
+    #[test]
+    fn an_event_is_found_among_ids_with_gaps() {
+        let events = [event(3, 0), event(4, 0), event(9, 0), event(10, 0)];
+        assert_eq!([2, 4, 5, 9].map(|id| index_of(&events, EventId(id))), [None, Some(1), None, Some(2)]);
     }
 }

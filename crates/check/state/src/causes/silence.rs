@@ -1,7 +1,6 @@
 //! Finds the reason why a node went silent while a peer was waiting for it.
 
-use sorted::Set;
-use trace::{Event, EventKind, FaultTarget, Name};
+use trace::{Event, EventKind};
 
 use crate::causes::Causes;
 
@@ -16,7 +15,7 @@ pub fn may_silence(kind: &EventKind) -> bool {
 
 impl<'a> Causes<'a> {
     /// If `effect` came long after the frame `cause`, returns the event that silenced the peer in between, and the
-    /// fault behind it.
+    /// fault that is its recorded cause.
     pub(crate) fn find_silence(&self, cause: &Event, effect: &Event) -> Vec<&'a Event> {
         let (EventKind::FrameSent(frame) | EventKind::FrameDelivered(frame)) = &cause.kind else { return Vec::new() };
         if effect.at.saturating_sub(cause.at) < MIN_SILENCE_NS {
@@ -40,47 +39,8 @@ impl<'a> Causes<'a> {
             }
             None => self.events[from..to].iter().find(silences),
         };
-        let Some(first) = first else {
-            // The peer was up but was itself waiting for another node, so report the active fault.
-            return self.active_fault(cause, effect).into_iter().collect();
-        };
+        let Some(first) = first else { return Vec::new() };
         let fault = self.event(first.cause).filter(|fault| matches!(fault.kind, EventKind::FaultBegan { .. }));
-        std::iter::once(first).chain(fault.or_else(|| self.active_fault(cause, effect))).collect()
+        std::iter::once(first).chain(fault).collect()
     }
-
-    /// The last fault that began before `effect` and had not ended when `cause` happened.
-    fn active_fault(&self, cause: &Event, effect: &Event) -> Option<&'a Event> {
-        match self.faults {
-            Some(indexes) => last_active_fault(
-                indexes.iter().filter_map(|index| self.events.get(*index as usize)),
-                cause,
-                effect,
-                |_| true,
-            ),
-            None => last_active_fault(self.events.iter(), cause, effect, |_| true),
-        }
-    }
-}
-
-/// The last fault with a matching target that began before `effect` and had not ended when `cause` happened.
-pub(crate) fn last_active_fault<'a>(
-    events: impl DoubleEndedIterator<Item = &'a Event>,
-    cause: &Event,
-    effect: &Event,
-    matches_target: impl Fn(FaultTarget) -> bool,
-) -> Option<&'a Event> {
-    let mut ended: Set<Name> = Set::new();
-    for event in events.rev().skip_while(|event| event.id >= effect.id) {
-        match &event.kind {
-            EventKind::FaultEnded { fault } if event.id < cause.id => {
-                ended.insert(*fault);
-            }
-            // The scan runs backwards, so `ended` has the faults that ended between this event and `cause`.
-            EventKind::FaultBegan { fault, kind, target } if !ended.contains(fault) && matches_target(*target) => {
-                return Some(event);
-            }
-            _ => {}
-        }
-    }
-    None
 }

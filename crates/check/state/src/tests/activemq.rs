@@ -96,7 +96,7 @@ fn a_primary_that_lost_the_lock_changes_only_its_own_copies_and_the_digest_tells
 }
 
 #[test]
-fn a_change_of_primary_is_traced_to_the_fault_on_the_earlier_holder() {
+fn a_change_of_primary_is_traced_to_the_release_of_the_lock() {
     let events = events_of(&[
         ("store-1", 0, lock("broker-1", true, "acquired")),
         ("world", 0, began("cut", "isolate", "broker-1")),
@@ -105,5 +105,5 @@ fn a_change_of_primary_is_traced_to_the_fault_on_the_earlier_holder() {
         ("store-1", 0, lock("broker-2", true, "acquired")),
         ("broker-2", 5, K::PrimaryChanged { is_primary: true }),
     ]);
-    assert_eq!(ids(&Causes::new(&events).why(EventId(6))), [6, 5, 4, 2]);
+    assert_eq!(ids(&Causes::new(&events).why(EventId(6))), [6, 5, 4]);
 }

@@ -4,10 +4,9 @@ use trace::{
     RemovalReason, StopReason, Text,
 };
 
-use crate::causes::Causes;
 use crate::fold::ClusterState;
 use crate::fold::queue::QueueState;
-use crate::tests::{began, events_of, ids};
+use crate::tests::began;
 use crate::{DigestBuilder, describe, difference};
 
 const SECOND: u64 = 1_000_000_000;
@@ -154,15 +153,4 @@ fn the_digest_is_the_same_whichever_broker_wins_the_election() {
         assert_eq!(digest.render(false).lines().collect::<Vec<_>>(), expected);
         assert!(digest.render(true).contains(&format!("mail  leader broker-1 -> {winner}")));
     }
-}
-
-#[test]
-fn a_peer_that_counts_as_down_is_traced_to_the_fault_on_it() {
-    let down = K::PeerStatusChanged { peer: Name::new("broker-1"), detector: Detector::Raft, reachable: false };
-    let events = events_of(&[
-        ("world", 0, began("cut", "isolate", "broker-1")),
-        ("world", 0, began("other", "crash", "broker-3")),
-        ("broker-2", 0, down),
-    ]);
-    assert_eq!(ids(&Causes::new(&events).why(EventId(3))), [3, 1]);
 }

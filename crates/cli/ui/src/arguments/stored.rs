@@ -27,7 +27,7 @@ pub struct Show {
     /// List events of this kind, such as LeadershipDecided.
     #[arg(long)]
     pub kind: Option<String>,
-    /// Follow the causes of an event id, violation:1 or mark:isr-shrunk back to the fault.
+    /// Explain violation:1, or list the recorded causes of an event id or of mark:isr-shrunk.
     #[arg(long, value_name = "EVENT|violation:N|mark:NAME")]
     pub why: Option<String>,
     /// Print the logs of your services and of original brokers, merged with the main events. Narrow them down with --from,

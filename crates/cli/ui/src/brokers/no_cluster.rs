@@ -77,7 +77,6 @@ mod tests {
             lanes: Some(lanes),
             connections: Default::default(),
             cluster,
-            why: None,
             journeys: &[],
             ways: Vec::new(),
             plan: "",

@@ -4,14 +4,13 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use outcome::RunRecord;
-use plan::System;
+use results::explanation::{Explanation, Observed, report_of};
 use runner::directory::{DIGEST, PLAN, REPORT, TRACE};
 use runner::error::CliError;
 use runner::report::main_violation;
 use runner::{Status, directory, programs};
 use trace::{Event, EventKind, Journey};
 
-use super::show::print_causes;
 use crate::arguments::Report as Arguments;
 use crate::brokers::{View, cluster_system};
 use crate::report::replay::{self, Replay};
@@ -99,18 +98,25 @@ pub(super) fn write_run(
     let document = plan.document();
     let hides_passwords = document.values().next().is_some();
     let without_passwords = document.masked();
+    let story = has_trace.then(|| sim::story(&plan, &events));
+    let stored = runner::directory::read_verdict(directory)?.and_then(|verdict| verdict.explanation);
+    let report = main_violation(record).and_then(|(_, violation)| report_of(&events, violation));
+    let with_steps = story.as_ref().zip(report).and_then(|(story, report)| {
+        let run = Observed { system: plan.system(), events: &events, story, harmed: &[] };
+        Explanation::of_report(run, report, stored.as_ref().map(|stored| (record, stored)))
+    });
+    let explanation = with_steps.or(stored);
     let page = html(&Report {
         record,
-        explanation: runner::directory::read_verdict(directory)?.and_then(|verdict| verdict.explanation).as_ref(),
+        explanation: explanation.as_ref(),
         system: cluster_system(&plan),
         intent: &plan.intent,
-        story: has_trace.then(|| sim::story(&plan, &events)),
+        story,
         digest: &digest,
         output: &programs::output::with_exact_times(programs::output::read(directory)?, &events),
         lanes,
         connections: application::connections(&events, &labels),
         cluster,
-        why: violation.map(|violation| causal_chain(plan.system(), &events, violation)).transpose()?,
         ways: figures::way::ways(&plan, &Vec::from_iter(&journeys)),
         journeys: &journeys,
         plan: if hides_passwords { &without_passwords } else { &text },
@@ -148,11 +154,4 @@ pub(super) fn violation_event<'a>(events: &'a [Event], signature: &str) -> Optio
     let has_signature =
         |event: &&Event| matches!(&event.kind, EventKind::Violation { signature: it, .. } if it.as_str() == signature);
     events.iter().find(has_signature)
-}
-
-/// Renders the causal chain of an event.
-fn causal_chain(system: System, events: &[Event], event: &Event) -> Result<String, CliError> {
-    let mut text = Vec::new();
-    print_causes(&mut text, system, events, &event.id.to_string())?;
-    Ok(String::from_utf8_lossy(&text).into_owned())
 }

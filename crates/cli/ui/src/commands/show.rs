@@ -1,4 +1,4 @@
-//! `odradek show`: prints a trace's events, the cluster's state at a time, or a causal chain.
+//! `odradek show`: prints a trace's events, the cluster's state at a time, the explanation of a violation, or a causal chain.
 
 use std::io::Write;
 
@@ -39,7 +39,13 @@ pub fn show(arguments: &Show) -> Result<Status, CliError> {
             _ => {}
         }
         print_journey(&mut out, &events, selector)?;
-        print_causes(&mut out, system, &events, selector)?;
+        match violation.filter(|_| selector.starts_with("violation:")) {
+            Some(report) => {
+                out.flush()?;
+                super::show_why::explain(arguments, &header, &events, report)?;
+            }
+            None => print_causes(&mut out, system, &events, selector)?,
+        }
     } else if let Some(at) = arguments.at.filter(|_| arguments.stacks || arguments.query.is_some()) {
         return super::show_inside::show_at(arguments, &events, at);
     } else if let Some(at) = arguments.at {
@@ -170,13 +176,13 @@ fn selected_event(events: &[Event], selector: &str) -> Option<EventId> {
 fn print_journey(out: &mut impl Write, events: &[Event], selector: &str) -> Result<(), CliError> {
     let selected = selected_event(events, selector);
     if let Some((_, journey)) = journeys(events).find(|(violation, _)| Some(*violation) == selected) {
-        writeln!(out, "{}\nthe causes, the effect first:", crate::screens::journey::render(journey))?;
+        writeln!(out, "{}", crate::screens::journey::render(journey))?;
     }
     Ok(())
 }
 
 /// Prints the causal chain, the effect first.
-pub fn print_causes(out: &mut impl Write, system: System, events: &[Event], selector: &str) -> Result<(), CliError> {
+fn print_causes(out: &mut impl Write, system: System, events: &[Event], selector: &str) -> Result<(), CliError> {
     let event_id = match selector.split_once(':') {
         Some(("violation", number)) => find_violation(events, number),
         Some(("mark", mark)) => match find_mark(system, events, mark)? {
@@ -256,16 +262,15 @@ mod tests {
     use export::examples::events;
 
     #[test]
-    fn a_causal_chain_without_a_fault_ends_with_the_last_earlier_fault() {
+    fn a_causal_chain_names_a_fault_only_if_it_is_a_recorded_cause() {
         let causes = |selector: &str| {
             let mut out = Vec::new();
             print_causes(&mut out, System::Kafka, &events(), selector).expect("the event is in the trace");
             String::from_utf8(out).expect("the output is UTF-8")
         };
-        let last = format!("the last fault before it:\n{}\n", format_event(System::Kafka, &events()[3]));
-        assert!(causes("5").ends_with(&last), "{}", causes("5"));
-        assert!(!causes("6").contains("the last fault"), "the fault is its cause: {}", causes("6"));
-        assert!(!causes("2").contains("the last fault"), "there was none yet: {}", causes("2"));
+        let fault = format_event(System::Kafka, &events()[3]);
+        assert!(!causes("5").contains(&fault), "{}", causes("5"));
+        assert!(causes("6").contains(&fault), "{}", causes("6"));
     }
 
     #[test]

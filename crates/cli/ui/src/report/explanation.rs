@@ -3,8 +3,27 @@
 use maud::{Markup, html};
 use results::explanation::{Explanation, Line, StepKind};
 
+/// The number of ranges of affected records that a page lists.
+const MAX_RANGES: usize = 30;
+
 /// Everything below the harm.
 pub fn render(explanation: &Explanation) -> Markup {
+    html! {
+        (affected(explanation))
+        @if !explanation.cause.is_empty() { p { b { "Cause: " } (with_code(&explanation.cause)) } }
+        @if let Some(fix) = &explanation.fix {
+            p { b { "Fix: " } (with_code(&fix.text)) @if let Some(setting) = &fix.setting { br; (line(setting)) } }
+        }
+        (steps(explanation))
+        @if !explanation.command.is_empty() { pre.chain { "odradek " (explanation.command) } }
+    }
+}
+
+pub fn affected(explanation: &Explanation) -> Markup {
+    html! { @if !explanation.affected.is_empty() { p { b { "Which: " } (explanation.describe_affected(MAX_RANGES)) } } }
+}
+
+pub fn steps(explanation: &Explanation) -> Markup {
     let class = |kind| match kind {
         StepKind::Failed => "bad",
         StepKind::Fault => "faulty",
@@ -12,10 +31,6 @@ pub fn render(explanation: &Explanation) -> Markup {
         StepKind::Usual => "minor",
     };
     html! {
-        @if !explanation.cause.is_empty() { p { b { "Cause: " } (with_code(&explanation.cause)) } }
-        @if let Some(fix) = &explanation.fix {
-            p { b { "Fix: " } (with_code(&fix.text)) @if let Some(setting) = &fix.setting { br; (line(setting)) } }
-        }
         @if !explanation.steps.is_empty() {
             table.rows {
                 @if !explanation.steps_title.is_empty() { caption.quiet { (explanation.steps_title) } }
@@ -27,7 +42,6 @@ pub fn render(explanation: &Explanation) -> Markup {
                 }
             }
         }
-        @if !explanation.command.is_empty() { pre.chain { "odradek " (explanation.command) } }
     }
 }
 

@@ -63,8 +63,6 @@ pub struct Report<'a> {
     /// Empty without a complete trace.
     pub connections: application::ConnectionTable,
     pub cluster: ClusterReport,
-    /// The causal chain of the main violation, as text.
-    pub why: Option<String>,
     /// The journeys of the messages that violate flows.
     pub journeys: &'a [trace::Journey],
     /// The plan as TOML.
@@ -117,6 +115,8 @@ pub fn html(report: &Report<'_>) -> String {
                                 // The headline already has the harm of a violation.
                                 @let text = if harm.signature.is_empty() { harm.headline() } else { harm.cause.clone() };
                                 p { (explanation::with_code(&text)) }
+                                (explanation::affected(harm))
+                                (explanation::steps(harm))
                             }
                             p { (crate::brokers::verdict_line(record, report.system)) }
                         }
@@ -139,12 +139,6 @@ pub fn html(report: &Report<'_>) -> String {
             (application::render(record, &report.connections))
             (report.cluster.sections)
             @if !record.violations.is_empty() { (section("Violations", violations(record))) }
-            @if let Some(why) = &report.why {
-                (section("Why", html! {
-                    p.quiet { "From the violation back to the fault behind it, the effect first." }
-                    pre.chain { (why) }
-                }))
-            }
             (section("What was proved", oracles(record)))
             (section("How to repeat", reproduction_section(report)))
         }
@@ -349,7 +343,6 @@ mod tests {
             lanes: None,
             connections: Default::default(),
             cluster: crate::brokers::kafka::report::new(&crate::input::examples::plan(), &record, &[], None, None),
-            why: Some("<a href=x>why</a>".into()),
             journeys: &[crate::screens::journey::tests::journey("<script>in a journey")],
             plan: "name = \"<em>\"",
             hides_passwords: false,
@@ -377,7 +370,6 @@ mod tests {
             "&lt;script&gt;printed",
             "&lt;script&gt;in a journey",
             "&lt;i&gt;name",
-            "&lt;a href=x&gt;why",
             "a&amp;b",
             "ERROR",
             "kept no trace",

@@ -11,9 +11,12 @@ const WIDTH: usize = SCREEN_WIDTH as usize;
 /// The width of a label such as `cause: `.
 const LABEL_WIDTH: usize = 7;
 /// The width up to which steps are padded, so that their remarks are aligned.
-const MAX_PADDED: usize = 52;
+const MAX_PADDED: usize = 74;
 /// The number of lines of a cause or of a fix. `--verbose` has the rest.
 const MAX_SENTENCE_LINES: usize = 3;
+
+/// The number of ranges of affected records in a limited screen, and in an unlimited one.
+const MAX_RANGES: [usize; 2] = [3, 30];
 
 /// The room that an explanation has.
 #[derive(Clone, Copy)]
@@ -56,6 +59,11 @@ impl Layout<'_> {
 
 /// Adds everything between the harm and the command.
 pub fn add(screen: &mut Screen, explanation: &Explanation, layout: Layout<'_>) {
+    let mut affected = Screen::default();
+    if !explanation.affected.is_empty() {
+        let max_ranges = MAX_RANGES[usize::from(layout.max_lines == usize::MAX)];
+        affected = layout.sentences("which", &explanation.describe_affected(max_ranges));
+    }
     let mut cause = Screen::default();
     if !explanation.cause.is_empty() {
         cause = layout.sentences("cause", &explanation.cause);
@@ -65,7 +73,8 @@ pub fn add(screen: &mut Screen, explanation: &Explanation, layout: Layout<'_>) {
         fix = layout.sentences("fix", &known.text);
         known.setting.iter().for_each(|line| add_line_of_code(&mut fix, &layout.prefix(""), line));
     }
-    let room = layout.max_lines.saturating_sub(cause.height() + fix.height());
+    let room = layout.max_lines.saturating_sub(affected.height() + cause.height() + fix.height());
+    screen.append(affected);
     screen.append(cause);
     screen.append(fix);
     add_steps(screen, &choose_steps(&explanation.steps, room), layout);

@@ -52,6 +52,8 @@ pub struct JudgeResults {
     pub(crate) not_applicable: Vec<&'static str>,
     /// The fates of acknowledged records, by topic and reader.
     pub fates: Vec<judge::FateRow>,
+    /// The records behind the counts of harms, if an oracle has found a violation.
+    pub harmed: Vec<judge::HarmedRecord>,
     /// Exemptions from the liveness check, with their proofs.
     pub(crate) exemptions: Vec<judge::LivenessExemption>,
     /// Record counts and latencies.
@@ -127,6 +129,7 @@ impl Folds {
             flows: std::mem::take(flows),
             not_applicable: oracles.not_applicable(),
             fates: without_retry_stages(plan, oracles.fates()),
+            harmed: oracles.take_harmed(),
             exemptions: oracles.exemptions().into_iter().cloned().collect(),
             tally: oracles.take_tally(),
             digest: std::mem::replace(&mut self.digest, DigestBuilder::new(String::new(), Vec::new())),

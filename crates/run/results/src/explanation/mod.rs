@@ -2,7 +2,9 @@
 //!
 //! A run, a sweep and a table all build this structure, and the terminal, the pages, JUnit and the app only render it.
 
+mod affected;
 mod harm;
+mod history;
 mod kafka;
 mod of_cause;
 mod of_run;
@@ -12,7 +14,9 @@ mod steps;
 use outcome::causes::SourceLine;
 use serde::{Deserialize, Serialize};
 
+pub use self::affected::{Affected, Unit};
 pub use self::harm::longest_wait;
+pub use self::history::{Observed, is_needed_for_steps, report_of};
 pub use self::of_run::{place_of, subject_of, worst_violation};
 
 /// The field `explanation` of a run, of a sweep's signature and of a table's finding.
@@ -42,16 +46,6 @@ pub struct Explanation {
     /// The arguments of `odradek` that show more.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub command: String,
-}
-
-/// Harmed records of one partition, or messages of one queue.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Affected {
-    /// For example `orders/0`.
-    pub place: String,
-    /// The first and the last number of each range.
-    pub ranges: Vec<(u64, u64)>,
 }
 
 /// A change that prevents the harm.
@@ -130,6 +124,11 @@ impl Explanation {
     /// The harm and the cause, for a place that has room for one message.
     pub fn headline(&self) -> String {
         format!("{} {}", sentence(&self.harm), self.cause).trim_end().to_owned()
+    }
+
+    /// For example `offsets 50 to 139 of orders/0`, with at most `max_ranges` ranges. Empty if no record is affected.
+    pub fn describe_affected(&self, max_ranges: usize) -> String {
+        affected::describe_all(&self.affected, max_ranges)
     }
 
     /// Whether a further run has confirmed the fix, or has found the lines of code.

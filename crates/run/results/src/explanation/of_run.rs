@@ -7,7 +7,7 @@ use plan::{Flow, Plan, Program, Signature};
 use state::story::Story;
 
 use super::harm::Harms;
-use super::{Explanation, Fix, kafka, sentence, steps};
+use super::{Explanation, Fix, kafka, sentence};
 
 /// The oracle that finds lost records and messages.
 const LOST_WRITE: &str = "lost-write";
@@ -59,7 +59,6 @@ impl Explanation {
             None => of_oracle(plan, harms, violation),
         };
         explanation.signature.clone_from(&violation.signature);
-        explanation.steps = steps::of_story(story, violation);
         explanation.cause.insert_str(0, &story.likely_cause);
         let causes = record.flows.iter().filter_map(|flow| flow.causes.get(&violation.signature));
         Some(causes.flatten().take(1).fold(explanation, Explanation::with_cause))

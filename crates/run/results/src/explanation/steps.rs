@@ -1,15 +1,8 @@
-//! Chooses the rows of the picture of a failure: the steps of an input, or else the lines of the story before the violation.
+//! Chooses the rows of the picture of a program's failure: the steps of an input.
 
-use figures::story::Kind;
-use figures::text::format_time;
-use outcome::ViolationRecord;
 use outcome::causes::{Action, Cause, DifferenceKind, DifferenceRow, Mark};
-use state::story::{Statement, Story, StoryLine};
 
 use super::{Line, Step, StepKind};
-
-/// The number of faults, and also that of changes, which are shown before a violation.
-const MAX_STORY_LINES: usize = 3;
 
 pub fn of_cause(cause: &Cause) -> Vec<Step> {
     let rows = &cause.difference.rows;
@@ -56,35 +49,4 @@ fn line_of(mark: &Mark, kind: StepKind) -> Option<Line> {
     }
     let note = if code.is_guess { "a guess" } else { "" };
     Some(Line { source: code.stacks.first()?.first()?.clone(), note: note.to_owned() })
-}
-
-/// The last faults before a violation, and the last changes after the first of them.
-pub fn of_story(story: &Story, violation: &ViolationRecord) -> Vec<Step> {
-    let lines = figures::story::lines(story);
-    let is_violation = |line: &StoryLine| matches!(&line.statement, Statement::Violation { oracle, .. } if *oracle == violation.oracle);
-    let Some(end) = lines.iter().position(is_violation) else { return Vec::new() };
-    let is_fault = |index: &usize| matches!(lines[*index].statement, Statement::FaultBegan(_));
-    let mut chosen: Vec<usize> = (0..end).rev().filter(is_fault).take(MAX_STORY_LINES).collect();
-    let latest_fault = chosen.first().copied().unwrap_or(0);
-    let is_change = |index: &usize| Kind::of(&lines[*index].statement) == Kind::Change;
-    chosen.extend((latest_fault..end).filter(is_change).take(MAX_STORY_LINES));
-    chosen.sort_unstable();
-    let step = |index: usize, kind, text| Step {
-        kind,
-        text,
-        remark: format!("at {}", format_time(lines[index].at)),
-        at: Some(lines[index].at),
-        ..Step::default()
-    };
-    let mut steps = Vec::new();
-    for index in chosen {
-        steps.push(match &lines[index].statement {
-            Statement::FaultBegan(fault) => {
-                step(index, StepKind::Fault, format!("fault: {}{}", fault.action, fault.roles))
-            }
-            change => step(index, StepKind::Unusual, change.text()),
-        });
-    }
-    steps.push(step(end, StepKind::Failed, format!("the check `{}` fails", violation.oracle)));
-    steps
 }

@@ -164,6 +164,9 @@ fn run_job(
         let spool = spool.map_err(write_error(path))?;
         spool.copy_to(path, &plan, &outcome).map_err(write_error(path))?;
         traced_violations = spool.violations;
+        if crate::report::needs_events(&plan, &outcome) {
+            outcome.events = spool.read_for_steps().map_err(write_error(path))?;
+        }
     }
     if !job.has_coverage {
         outcome.consulted_flaws.clear();

@@ -20,6 +20,10 @@ pub fn apply(view: &mut ViewState, model: &Model, command: Command) {
     view.notice = None;
     match command {
         Command::Event(index) => go_to_event(view, model, Some(index), String::new),
+        Command::StepOfViolation(index) => {
+            let focus = Focus { violation: view.focus.violation, ..view.focus.on_event(model, index) };
+            jump(view, model, focus);
+        }
         Command::Node(node) => {
             jump(view, model, Focus { node: Some(node), thing: Some(Thing::Node(node)), ..view.focus });
         }

@@ -25,6 +25,8 @@ pub enum Stride {
 pub enum Command {
     /// Go to the event with this index.
     Event(usize),
+    /// Go to the event with this index, and keep the violation whose step it is.
+    StepOfViolation(usize),
     /// Select this node.
     Node(Name),
     /// Select this partition.

@@ -81,7 +81,8 @@ impl Session {
         let has_unseen_journey = self.model.has_journeys() && self.view.preset != Preset::Journey;
         let preset = if has_unseen_journey { Preset::Journey } else { Preset::Triage };
         self.view.preset = if self.story.violation.is_some() { preset } else { self.view.preset };
-        apply::apply(&mut self.view, &self.model, failure.map_or(Command::GoTo(At::Violation(1)), Command::Event));
+        let leading = At::Violation(self.model.leading_violation().unwrap_or(0) + 1);
+        apply::apply(&mut self.view, &self.model, failure.map_or(Command::GoTo(leading), Command::Event));
     }
 
     /// Builds the panels' input for this frame.

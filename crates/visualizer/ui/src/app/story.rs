@@ -1,7 +1,8 @@
-//! Builds the headline above the panels: the result, and the fault behind the first violation.
+//! Builds the headline above the panels: the result, and the fault that its explanation names.
 
 use figures::outcome::describe_check;
-use trace::EventKind;
+use results::explanation::StepKind;
+use trace::{EventId, EventKind};
 
 use crate::layout::format_time;
 use crate::model::Model;
@@ -27,8 +28,8 @@ impl Story {
         {
             return Story { sentence: model.describe(event), violation: Some(index), fault: None };
         }
-        let violation = outline.violations.first().map(|violation| violation.index);
-        let fault = violation.and_then(|violation| causing_fault(model, violation));
+        let violation = model.leading_violation().map(|position| outline.violations[position].index);
+        let fault = causing_fault(model);
         Story { sentence: sentence(model), violation, fault: fault.map(|index| (index, describe_fault(model, index))) }
     }
 }
@@ -45,17 +46,11 @@ fn sentence(model: &Model) -> String {
     }
 }
 
-/// Finds the latest fault on a violation's causal chain, or else the last fault that began before the violation.
-fn causing_fault(model: &Model, violation: usize) -> Option<usize> {
-    let is_fault_start = |index: &usize| matches!(model.events()[*index].kind, EventKind::FaultBegan { .. });
-    let on_chain = model.why(violation).into_iter().filter(is_fault_start).max();
-    let committed = model.outline().violations.iter().find(|item| item.index == violation)?.commits;
-    let before = committed.unwrap_or(violation);
-    let last_started_fault = || {
-        let faults = model.outline().faults.iter();
-        faults.filter(|fault| fault.index < before && fault.without_effect.is_none()).map(|fault| fault.index).max()
-    };
-    on_chain.or_else(last_started_fault)
+/// The start of the last fault that further runs have shown to matter.
+fn causing_fault(model: &Model) -> Option<usize> {
+    let steps = model.explanation()?.steps.iter().filter(|step| step.kind == StepKind::Fault);
+    let mut indexes = steps.filter_map(|step| model.index_of(EventId(step.event?)));
+    indexes.rfind(|index| matches!(model.events()[*index].kind, EventKind::FaultBegan { .. }))
 }
 
 fn describe_fault(model: &Model, index: usize) -> String {

@@ -18,7 +18,7 @@ use crate::layout::{
     Axis, EventRows, Inspection, Lanes, QueueLanes, RangeSummary, ResultTable, Thing, View, queue_lanes, range_summary,
     result_table,
 };
-use crate::model::{At, Life, Model, Query, RecordSearch};
+use crate::model::{Life, Model, Query, RecordSearch};
 use crate::theme::{Theme, Tokens};
 
 /// The scroll position and zoom of the replica logs.
@@ -230,10 +230,11 @@ impl ViewState {
             narrative: RefCell::default(),
         };
         view.focus = view.focus.with_default_selection(model);
-        let start = model.resolve(At::Violation(1)).unwrap_or_else(|| event_before_first_fault(model));
-        let has_violation = !model.outline().violations.is_empty();
-        view.focus = if has_violation { view.focus.on_event(model, start) } else { view.focus.at_event(model, start) };
-        view.clock = model.at(start) as f64;
+        view.focus = match model.leading_violation() {
+            Some(violation) => view.focus.on_violation(model, violation),
+            None => view.focus.at_event(model, event_before_first_fault(model)),
+        };
+        view.clock = model.at(view.focus.event) as f64;
         view
     }
 

@@ -1,5 +1,6 @@
 //! Builds the inspector's contents for one event: its fields, state changes, causes and effects.
 
+use results::explanation::Explanation;
 use state::{Change, difference};
 use trace::{EventId, EventKind, Name};
 
@@ -39,6 +40,8 @@ pub struct Inspection {
     pub changes: Vec<Change>,
     /// The causal chain, from the event itself back to its root cause.
     pub why: Vec<WhyStep>,
+    /// The explanation of the violation that is selected, or that the event reports.
+    pub explanation: Option<Explanation>,
 }
 
 /// One step of a causal chain.
@@ -52,8 +55,6 @@ pub struct WhyStep {
     pub node: Name,
     /// A one-line description of the event.
     pub text: String,
-    /// The relation to the previous step.
-    pub link: Link,
     /// The number of steps omitted since the previous one, such as frames that were delivered normally.
     pub folded: usize,
     /// Whether the event is the start of a fault.
@@ -62,18 +63,7 @@ pub struct WhyStep {
     pub severity: Severity,
 }
 
-/// The relation of a step to the previous step of a causal chain.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Link {
-    /// The cause of the previous step.
-    Cause,
-    /// The last fault that began earlier, shown if the chain leads to no fault.
-    Suspect,
-    /// Further evidence for the violation.
-    Proof,
-}
-
-/// Collects the details of an event. If `violation` is the index of a report that the event caused, the causal chain
+/// Collects the details of an event. If `violation` is the index of a report that the event caused, the inspection
 /// explains that report.
 pub fn inspect(model: &Model, index: usize, violation: Option<usize>) -> Option<Inspection> {
     let event = model.events().get(index)?;
@@ -95,7 +85,8 @@ pub fn inspect(model: &Model, index: usize, violation: Option<usize>) -> Option<
         cause: model.index_of(event.cause),
         effects: model.effects(index),
         changes: reword_changes(difference(&model.state_after(index), &model.state_after(index + 1))),
-        why: why(model, index, violation),
+        why: why(model, index),
+        explanation: model.explain_violation(violation.unwrap_or(index)),
     })
 }
 
@@ -114,13 +105,8 @@ fn flatten(path: &str, value: &serde_json::Value, fields: &mut Vec<(String, Stri
 
 /// Builds the causal chain. Frames that were delivered normally are folded, because they only show that two nodes
 /// communicated.
-fn why(model: &Model, index: usize, violation: Option<usize>) -> Vec<WhyStep> {
-    let mut explanation = model.explain(violation.unwrap_or(index));
-    // A report is not a cause of the event that it reports.
-    if violation.is_some_and(|report| report != index) {
-        explanation.steps.retain(|step| Some(*step) != violation);
-    }
-    let chain = explanation.steps;
+fn why(model: &Model, index: usize) -> Vec<WhyStep> {
+    let chain = model.why(index);
     let mut steps = Vec::new();
     let mut folded = 0;
     let last = chain.len().saturating_sub(1);
@@ -136,24 +122,18 @@ fn why(model: &Model, index: usize, violation: Option<usize>) -> Vec<WhyStep> {
             folded += 1;
             continue;
         }
-        steps.push(step(model, *index, Link::Cause, std::mem::take(&mut folded)));
+        steps.push(step(model, *index, std::mem::take(&mut folded)));
     }
-    steps.extend(explanation.suspect.map(|fault| step(model, fault, Link::Suspect, 0)));
-    let also = explanation.also.into_iter().flat_map(|(proof, fault)| {
-        std::iter::once((proof, Link::Proof)).chain((fault != proof).then_some((fault, Link::Cause)))
-    });
-    steps.extend(also.map(|(index, link)| step(model, index, link, 0)));
     steps
 }
 
-fn step(model: &Model, index: usize, link: Link, folded: usize) -> WhyStep {
+fn step(model: &Model, index: usize, folded: usize) -> WhyStep {
     let event = &model.events()[index];
     WhyStep {
         index,
         time: format_time(event.at),
         node: event.node,
         text: model.describe(event),
-        link,
         folded,
         fault: matches!(event.kind, EventKind::FaultBegan { .. }),
         severity: model.severity(index),

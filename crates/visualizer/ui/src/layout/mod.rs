@@ -24,7 +24,7 @@ mod traffic;
 mod view;
 
 pub use cluster::{Badge, Flight, Hull, Link, Ring, RingNode, cluster, cluster_at};
-pub use inspector::{Inspection, Link as WhyLink, WhyStep, inspect};
+pub use inspector::{Inspection, WhyStep, inspect};
 pub use kafka::controllers::{ControllerLane, controller_lane, is_controller};
 pub use kafka::groups::{GroupLanes, OwnerBlock, OwnerLane, Rebalance, group_lanes};
 pub use kafka::health::{Health, ReaderHealth, health, partitions_by_need, worst_first};

@@ -161,7 +161,8 @@ fn the_inspector_shows_fields_changes_and_causes() {
     assert!(inspection.fields.iter().any(|(name, value)| name == "leader_epoch" && value == "2"));
     assert!(inspection.raw.starts_with('{'));
     let violation = inspect(&model, model.outline().violations[0].index, None).unwrap();
-    assert!(violation.why.iter().any(|step| step.fault), "{:?}", violation.why);
+    let explanation = violation.explanation.as_ref().unwrap();
+    assert_eq!(explanation.steps.last().unwrap().text, "broker-1 truncates its log to 283, which removes it");
     assert_eq!(violation.why[0].index, violation.index);
     let steps: usize = violation.why.iter().map(|step| step.folded + 1).sum();
     assert_eq!(steps, model.why(violation.index).len());

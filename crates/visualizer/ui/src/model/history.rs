@@ -39,8 +39,6 @@ pub struct History {
     pub removals: Vec<Removal>,
     /// The events at which a partition's leader changed.
     pub leader_changes: Vec<u32>,
-    /// The starts and ends of faults, in order.
-    pub faults: Vec<u32>,
     /// The events that may have silenced a node, in order.
     pub silences: Vec<u32>,
     /// The offset ranges in which two replicas of a partition ever held different batches, as a map from start to end.
@@ -82,15 +80,9 @@ impl History {
                 self.phases.push((index as usize, *phase));
                 CaptionKind::Phase
             }
-            EventKind::FaultBegan { .. } => {
-                self.faults.push(index);
-                CaptionKind::Fault
-            }
+            EventKind::FaultBegan { .. } => CaptionKind::Fault,
             EventKind::FaultWithoutEffect { .. } => CaptionKind::Fault,
-            EventKind::FaultEnded { .. } => {
-                self.faults.push(index);
-                CaptionKind::Healed
-            }
+            EventKind::FaultEnded { .. } => CaptionKind::Healed,
             EventKind::NoteShown { .. } => CaptionKind::Note,
             EventKind::Violation { .. } => CaptionKind::Violation,
             _ => match Counted::of(kind) {

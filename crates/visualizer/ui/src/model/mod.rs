@@ -14,7 +14,6 @@ mod history;
 mod index;
 pub(crate) mod kafka;
 mod life;
-mod life_event;
 mod likelihood;
 mod link;
 mod load;
@@ -48,6 +47,7 @@ pub(crate) use activity::{Activity, Interval};
 pub use comparison::{Divergence, first_divergence};
 pub use facts::{Class, Severity, classify};
 pub use figures::kafka::LeaderSpan;
+pub use figures::kafka::life::{AbortReason, LifeEvent, LifeStep, RecordId};
 pub use flights::{Fate, Flying};
 pub use follow::Follower;
 pub use history::{Downtime, History};
@@ -55,8 +55,7 @@ pub use index::{BLOCK, Index};
 pub use kafka::groups::{Generation, GroupHistory, Groups, Owned};
 pub use kafka::history::{ControllerSpan, IsrStep, Removal};
 pub use kafka::transactions::{Transaction, Transactions};
-pub use life::{Life, LifeStep, ReaderFate};
-pub use life_event::{AbortReason, LifeEvent};
+pub use life::{Life, ReaderFate};
 pub use likelihood::{Likelihood, LikelyJump, LikelyPoint};
 pub use link::{At, FocusLink};
 pub(crate) use load::load_in_steps;
@@ -67,7 +66,7 @@ pub use programs::{ProgramRole, Programs};
 pub use queue::{Depth, Period, Periods, QueueHistory, Queues, queue_of};
 pub use record::{RecordCounts, RunRecord};
 pub use record_search::{MAX_RECORDS, RecordSearch};
-pub use records::{Joined, RecordId, Records, text_of};
+pub use records::{Joined, Records, text_of};
 pub use search::{NAMED, Query};
 pub use services::{Awaited, Reader, Services, Wait, Work, service_of};
 pub use story::{Caption, CaptionKind};
@@ -109,17 +108,6 @@ pub enum Jump {
     Severe,
 }
 
-/// The causes of an event, as event indexes.
-#[derive(Clone, PartialEq, Eq, Default, Debug)]
-pub struct Explanation {
-    /// The causal chain, from the event itself back to a fault or to the chain's root.
-    pub steps: Vec<usize>,
-    /// The last fault that had begun, if `steps` contains no fault.
-    pub suspect: Option<usize>,
-    /// Further evidence for a violation, each item with the other fault that caused it.
-    pub also: Vec<(usize, usize)>,
-}
-
 /// A trace with its indexes.
 pub struct Model {
     header: Header,
@@ -149,8 +137,7 @@ pub struct Model {
     story: Mutex<StoryFold>,
     record: Option<RunRecord>,
     outcome: Option<Outcome>,
-    explanation: Option<::results::explanation::Explanation>,
-    has_failed: bool,
+    verdict: Option<::results::VerdictFile>,
     /// The figures by which the run is compared with another.
     figures: Option<figures::review::Figures>,
     frames: KeyFrames,
@@ -198,8 +185,7 @@ impl Model {
             traffic: Traffic::default(),
             record: None,
             outcome: None,
-            explanation: None,
-            has_failed: false,
+            verdict: None,
             figures: None,
             frames: KeyFrames::new(state),
             last_state_requested: Mutex::new(None),
@@ -240,7 +226,7 @@ impl Model {
         self.index.push(event);
         self.effects.push(cause);
         self.flights.push(&self.events, index, event, cause);
-        self.records.push(&self.events, index, event, cause);
+        self.records.push(&self.events, index, event);
         self.tallies.push(&self.events, &self.records, index, event);
         self.history.push(index, event, self.frames.state());
         self.outline.push(index, event, cause, self.plan.as_ref());
@@ -354,27 +340,11 @@ impl Model {
         state
     }
 
-    /// Finds the causes of an event, as `odradek show --why` does.
-    pub fn explain(&self, index: usize) -> Explanation {
-        let Some(event) = self.events.get(index) else { return Explanation::default() };
-        let causes = Causes::with_faults(&self.events, &self.history.faults).with_silences(&self.history.silences);
-        let (steps, suspect) = causes.explain(event.id);
-        let index_of = |event: &Event| self.index_of(event.id);
-        let also = causes.other_evidence(event.id).into_iter();
-        Explanation {
-            steps: steps.into_iter().filter_map(index_of).collect(),
-            suspect: suspect.and_then(index_of),
-            also: also.filter_map(|(proof, fault)| Some((index_of(proof)?, index_of(fault)?))).collect(),
-        }
-    }
-
-    /// The causal chain from an event back to its root, starting with the event. A violation's chain always ends at a
-    /// fault if there was one.
+    /// The causal chain from an event back to its root, starting with the event, as `odradek show --why EVENT` has it.
     pub fn why(&self, index: usize) -> Vec<usize> {
-        let Explanation { mut steps, suspect, .. } = self.explain(index);
-        let is_violation = matches!(self.events.get(index).map(|event| &event.kind), Some(EventKind::Violation { .. }));
-        steps.extend(suspect.filter(|_| is_violation));
-        steps
+        let Some(event) = self.events.get(index) else { return Vec::new() };
+        let causes = Causes::new(&self.events).with_silences(&self.history.silences);
+        causes.why(event.id).into_iter().filter_map(|event| self.index_of(event.id)).collect()
     }
 
     /// The events that this one caused, in order.

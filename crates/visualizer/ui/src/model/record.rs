@@ -5,8 +5,10 @@ use std::path::Path;
 use figures::outcome::Outcome;
 use figures::review::{Figures, Side};
 use outcome::Verdict;
-use results::explanation::Explanation;
+use results::explanation::{Explanation, Observed, report_of, worst_violation};
 use serde::Deserialize;
+use state::story::Story;
+use trace::EventKind;
 
 use super::Model;
 
@@ -63,20 +65,35 @@ impl Model {
         let is_own = |record: &RunRecord| record.scenario == self.header.scenario && record.seed == self.header.seed;
         self.record = serde_json::from_str(text).ok().filter(is_own);
         self.outcome = self.record.as_ref().and_then(|_| results::json::read_outcome(text).ok());
-        let verdict = self.record.as_ref().and(results::VerdictFile::from_json(text.as_bytes()).ok());
-        self.has_failed = verdict.as_ref().is_some_and(|it| it.record.verdict == Verdict::Fail);
-        self.explanation = verdict.and_then(|verdict| verdict.explanation);
+        self.verdict = self.record.as_ref().and(results::VerdictFile::from_json(text.as_bytes()).ok());
         self.figures = self.record.as_ref().and_then(|_| Some(Figures::of(&serde_json::from_str(text).ok()?)));
     }
 
     /// The harm, the cause and the fix. A run that passes has them too if its scenario expects or allows the harm.
     pub(crate) fn explanation(&self) -> Option<&Explanation> {
-        self.explanation.as_ref()
+        self.verdict.as_ref()?.explanation.as_ref()
     }
 
     /// The explanation of a run that has failed.
     pub(crate) fn failure(&self) -> Option<&Explanation> {
-        if self.has_failed { self.explanation() } else { None }
+        if self.verdict.as_ref()?.record.verdict == Verdict::Fail { self.explanation() } else { None }
+    }
+
+    /// The position in the outline of the violation that the verdict leads with. Without a verdict, that of the first.
+    pub(crate) fn leading_violation(&self) -> Option<usize> {
+        let violations = &self.outline().violations;
+        let worst = self.verdict.as_ref().and_then(|verdict| worst_violation(&verdict.record));
+        let report = worst.and_then(|worst| self.index_of(report_of(self.events(), worst)?.id));
+        let position = violations.iter().position(|item| Some(item.index) == report);
+        position.or(if violations.is_empty() { None } else { Some(0) })
+    }
+
+    /// Explains the violation that the event at `index` reports, as `odradek show --why violation:N` does.
+    pub(crate) fn explain_violation(&self, index: usize) -> Option<Explanation> {
+        let report = self.events().get(index).filter(|event| matches!(event.kind, EventKind::Violation { .. }))?;
+        let story = Story { waits: self.story_waits(), ..Story::default() };
+        let run = Observed { system: self.system(), events: self.events(), story: &story, harmed: &[] };
+        Explanation::of_report(run, report, self.verdict.as_ref().and_then(results::VerdictFile::explained))
     }
 
     /// The run as one side of a review. `None` without a plan.
@@ -92,5 +109,42 @@ impl Model {
     /// The figures of that `verdict.json`. A trace alone does not tell what was lost, because it lacks the final read.
     pub fn outcome(&self) -> Option<&Outcome> {
         self.outcome.as_ref()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use outcome::ViolationRecord;
+    use trace::{Name, Subject};
+
+    use super::*;
+    use crate::model::tests::TraceBuilder;
+
+    #[test]
+    fn the_leading_violation_is_the_verdicts_and_only_it_has_the_stored_explanation() {
+        let mut builder = TraceBuilder::new();
+        let cause = builder.lead(2, 1);
+        let mut record = outcome::RunRecord { verdict: Verdict::Fail, ..Default::default() };
+        for oracle in ["inconsistent-offsets", "lost-write"] {
+            let (name, evidence) = (Name::new(oracle), Box::default());
+            let subject = Subject::Run;
+            builder.emit(
+                "world",
+                cause,
+                EventKind::Violation { oracle: name, signature: name, subject, summary: "".into(), evidence },
+            );
+            let (oracle, signature) = (oracle.to_owned(), oracle.to_owned());
+            record.violations.push(ViolationRecord { oracle, signature, event: cause, ..Default::default() });
+        }
+        let mut model = builder.model();
+        assert_eq!(model.leading_violation(), Some(0));
+        (record.scenario, record.seed) = (model.header.scenario.clone(), model.header.seed);
+        let mut verdict = serde_json::to_value(&record).unwrap();
+        verdict["explanation"] = serde_json::json!({ "harm": "stored", "steps": [{ "text": "shown", "at": 5 }] });
+        model.set_verdict(&verdict.to_string());
+        assert_eq!(model.leading_violation(), Some(1));
+        let explain = |position: usize| model.explain_violation(model.outline().violations[position].index).unwrap();
+        assert_eq!((explain(1).harm.as_str(), explain(1).steps[0].text.as_str()), ("stored", "shown"));
+        assert_eq!(explain(0).harm, "The check `inconsistent-offsets` failed");
     }
 }

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use figures::kafka::life::{Location, locate};
 use trace::{Event, EventKind, Name, Partition, RecordText};
 
-use super::Model;
+use super::{Model, RecordId};
 
 /// The events of a record in a log. One offset may hold a different record in each leader epoch.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -13,40 +14,6 @@ pub struct Joined {
     pub sent: Option<u32>,
     /// The index of the `RecordAcked` event.
     pub acked: Option<u32>,
-}
-
-/// Identifies a record independently of its offset.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct RecordId {
-    /// The client that sent the record.
-    pub producer: Name,
-    /// The client's own number for the record, from 0.
-    pub sequence: u64,
-}
-
-impl RecordId {
-    /// The record that a client's event is about, if it is about a single record.
-    pub fn of(event: &Event) -> Option<RecordId> {
-        match &event.kind {
-            EventKind::RecordSent { sequence, .. }
-            | EventKind::RecordAcked { sequence, .. }
-            | EventKind::RecordFailed { sequence, .. }
-            | EventKind::RecordUnknown { sequence, .. } => Some(RecordId { producer: event.node, sequence: *sequence }),
-            EventKind::RecordPolled { producer, sequence, .. }
-            | EventKind::RecordProcessed { producer, sequence, .. }
-            | EventKind::ShareRecordReceived { producer, sequence, .. }
-            | EventKind::ShareRecordProcessed { producer, sequence, .. } => {
-                Some(RecordId { producer: *producer, sequence: *sequence })
-            }
-            _ => None,
-        }
-    }
-}
-
-impl std::fmt::Display for RecordId {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "record {} of {}", self.sequence, self.producer)
-    }
 }
 
 /// The index of records by producer and by offset.
@@ -114,38 +81,23 @@ impl ProducerRecords {
 
 impl Records {
     /// Indexes the event that follows `events`.
-    pub fn push(&mut self, events: &[Event], index: usize, event: &Event, cause: Option<usize>) {
-        match &event.kind {
-            EventKind::RecordSent { sequence, .. } | EventKind::MessagePublished { sequence, attempt: 0, .. } => {
-                self.sent.entry(event.node).or_default().insert(*sequence, index as u32);
-            }
-            EventKind::RecordAcked { partition, offset, sequence } if *offset >= 0 => {
-                let sent =
-                    self.sent.get_mut(&event.node).and_then(|sent| sent.set_offset_event(*sequence, index, true));
-                let epoch = acked_epoch(events, *partition, cause);
-                let joined = self.entry(*partition, *offset, epoch.unwrap_or(-1));
-                joined.sent = sent.or(joined.sent);
-                joined.acked = joined.acked.or(Some(index as u32));
-            }
-            EventKind::RecordPolled { partition, offset, sequence, producer, leader_epoch, .. } => {
-                let sent = self.sent.get_mut(producer).and_then(|sent| sent.set_offset_event(*sequence, index, false));
-                let joined = self.entry(*partition, *offset, *leader_epoch);
-                joined.sent = joined.sent.or(sent);
-            }
-            // A single-record batch straight from its client identifies the record even if it is never acknowledged.
-            EventKind::Appended { partition, base_offset, records: 1, leader_epoch, leading: true, .. } => {
-                let sent = ancestors(events, cause).take(4).find(|index| {
-                    matches!(&events[*index].kind, EventKind::RecordSent { partition: of, .. } if of == partition)
-                });
-                if let Some(id) = sent.and_then(|sent| RecordId::of(&events[sent])) {
-                    let sent = self
-                        .sent
-                        .get_mut(&id.producer)
-                        .and_then(|sent| sent.set_offset_event(id.sequence, index, false));
-                    self.entry(*partition, *base_offset, *leader_epoch).sent = sent;
-                }
-            }
-            _ => {}
+    pub fn push(&mut self, events: &[Event], index: usize, event: &Event) {
+        if let EventKind::RecordSent { sequence, .. } | EventKind::MessagePublished { sequence, attempt: 0, .. } =
+            event.kind
+        {
+            self.sent.entry(event.node).or_default().insert(sequence, index as u32);
+        }
+        let Some((id, Location { partition, offset, epoch })) = locate(events, event) else { return };
+        let is_acked = matches!(event.kind, EventKind::RecordAcked { .. });
+        let sent = self.sent.get_mut(&id.producer).and_then(|sent| sent.set_offset_event(id.sequence, index, is_acked));
+        let joined = self.entry(partition, offset, epoch);
+        joined.sent = if matches!(event.kind, EventKind::RecordPolled { .. }) {
+            joined.sent.or(sent)
+        } else {
+            sent.or(joined.sent)
+        };
+        if is_acked {
+            joined.acked.get_or_insert(index as u32);
         }
     }
 
@@ -194,42 +146,6 @@ impl Records {
         let last = candidates.clone().filter(|joined| sent(joined) <= now).max_by_key(sent);
         self.id(model, last.or_else(|| candidates.min_by_key(sent))?)
     }
-
-    /// Each partition, offset and leader epoch (-1 if unknown) at which a record was stored. A retry may store it
-    /// twice.
-    pub fn locations(&self, model: &Model, record: RecordId) -> Vec<(Partition, i64, i32)> {
-        let sent = self.sent(record).map(|sent| sent as u32);
-        let is_record = |joined: &Joined| match joined.sent {
-            Some(_) => joined.sent == sent,
-            None => self.id(model, *joined) == Some(record),
-        };
-        let record_partition = model.partition_of(record);
-        let candidates = self
-            .locations
-            .iter()
-            .filter(|(partition, _)| record_partition.is_none_or(|record_partition| record_partition == **partition));
-        let all = candidates.flat_map(|(partition, locations)| locations.iter().map(move |entry| (partition, entry)));
-        let found = all.filter(|(_, (_, joined))| is_record(joined));
-        found.map(|(partition, ((offset, epoch), _))| (*partition, *offset, *epoch)).collect()
-    }
-}
-
-/// The event at `cause`, its cause, and so on.
-fn ancestors(events: &[Event], cause: Option<usize>) -> impl Iterator<Item = usize> {
-    let first = events.first().map_or(0, |event| event.id.0);
-    let cause_of = move |index: &usize| {
-        let cause_index = usize::try_from(events[*index].cause.0.checked_sub(first)?).ok()?;
-        (cause_index < *index).then_some(cause_index)
-    };
-    std::iter::successors(cause, cause_of)
-}
-
-/// The leader epoch of the `ProduceAcked` event that led to a client's acknowledgement.
-fn acked_epoch(events: &[Event], partition: Partition, cause: Option<usize>) -> Option<i32> {
-    ancestors(events, cause).take(4).find_map(|index| match &events[index].kind {
-        EventKind::ProduceAcked { partition: of, leader_epoch, .. } if *of == partition => Some(*leader_epoch),
-        _ => None,
-    })
 }
 
 /// The key and value of a `RecordSent`, or the name and body of a `MessagePublished`. Only full traces have them.

@@ -23,6 +23,7 @@ pub(super) struct StoryFold {
     builder: Option<DigestBuilder>,
     /// The story, whose notes have no text.
     lines: Vec<StoryLine>,
+    waits: Vec<state::story::Wait>,
     /// The number of events that `lines` covers.
     events: usize,
     next_refresh: Instant,
@@ -30,7 +31,13 @@ pub(super) struct StoryFold {
 
 impl StoryFold {
     pub(super) fn new(plan: Option<&Plan>) -> StoryFold {
-        StoryFold { builder: Some(new_builder(plan)), lines: Vec::new(), events: 0, next_refresh: Instant::now() }
+        StoryFold {
+            builder: Some(new_builder(plan)),
+            lines: Vec::new(),
+            waits: Vec::new(),
+            events: 0,
+            next_refresh: Instant::now(),
+        }
     }
 }
 
@@ -82,16 +89,29 @@ impl Model {
         self.story_lines(language).iter().map(Entry::of).collect()
     }
 
-    /// The typed lines of [`Model::story`].
-    pub(crate) fn story_lines(&self, language: &str) -> Vec<StoryLine> {
+    /// The story so far, which is refreshed if that is due.
+    fn story_fold(&self) -> std::sync::MutexGuard<'_, StoryFold> {
         let mut fold = self.story.lock().unwrap_or_else(PoisonError::into_inner);
         let start = Instant::now();
         let is_due = fold.events != self.len() && (self.len() <= SMALL_TRACE_EVENTS || start >= fold.next_refresh);
         if let Some(builder) = fold.builder.take().or_else(|| is_due.then(|| self.replay_story())) {
-            fold.lines = self.finish_story(builder);
+            let story = builder.finish_story(self.last_state());
+            fold.lines = self.lines_of(&story);
+            fold.waits = story.waits;
             fold.events = self.len();
             fold.next_refresh = start + start.elapsed() * REFRESH_PAUSE_FACTOR;
         }
+        fold
+    }
+
+    /// The long waits that the story names.
+    pub(super) fn story_waits(&self) -> Vec<state::story::Wait> {
+        self.story_fold().waits.clone()
+    }
+
+    /// The typed lines of [`Model::story`].
+    pub(crate) fn story_lines(&self, language: &str) -> Vec<StoryLine> {
+        let fold = self.story_fold();
         let translate = |line: &StoryLine| match line.statement {
             Statement::Note { index, .. } => {
                 let text = state::one_line(self.note(index, language)?).into_owned();
@@ -119,8 +139,8 @@ impl Model {
         builder
     }
 
-    fn finish_story(&self, builder: DigestBuilder) -> Vec<StoryLine> {
-        let mut story = story::lines(&builder.finish_story(self.last_state()));
+    fn lines_of(&self, story: &state::story::Story) -> Vec<StoryLine> {
+        let mut story = story::lines(story);
         // The digest lacks the last notes if no chapter is open, as in a trace that ends before its first fault.
         let listed = story.iter().filter(|line| matches!(line.statement, Statement::Note { .. })).count();
         for event in self.outline.notes.iter().skip(listed).map(|index| &self.events[*index as usize]) {

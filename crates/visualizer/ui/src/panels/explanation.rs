@@ -7,8 +7,14 @@ use results::explanation::{Explanation, Line, StepKind};
 use crate::theme::Tokens;
 use crate::typography::Bold;
 
-/// Paints the cause and the fix.
+/// The number of ranges of affected records that are listed.
+const MAX_RANGES: usize = 6;
+
+/// Paints the affected records, the cause and the fix.
 pub(crate) fn sentences(explanation: &Explanation, tokens: &Tokens, ui: &mut Ui) {
+    if !explanation.affected.is_empty() {
+        show_sentence("Which: ", &explanation.describe_affected(MAX_RANGES), ui);
+    }
     if !explanation.cause.is_empty() {
         show_sentence("Cause: ", &explanation.cause, ui);
     }
@@ -30,18 +36,22 @@ fn show_sentence(label: &str, text: &str, ui: &mut Ui) {
 pub(crate) fn steps(explanation: &Explanation, tokens: &Tokens, ui: &mut Ui) {
     Grid::new("steps").spacing([16.0, 2.0]).show(ui, |ui| {
         for step in &explanation.steps {
-            let colour = match step.kind {
-                StepKind::Failed => tokens.violation_text,
-                StepKind::Fault => tokens.waiting,
-                StepKind::Unusual => tokens.text,
-                StepKind::Usual => tokens.muted,
-            };
+            let colour = colour_of(step.kind, tokens);
             ui.colored_label(colour, &step.text);
             ui.colored_label(colour, &step.remark);
             step.code.iter().for_each(|line| show_line(line, tokens, ui));
             ui.end_row();
         }
     });
+}
+
+pub(crate) fn colour_of(kind: StepKind, tokens: &Tokens) -> egui::Color32 {
+    match kind {
+        StepKind::Failed => tokens.violation_text,
+        StepKind::Fault => tokens.waiting,
+        StepKind::Unusual => tokens.text,
+        StepKind::Usual => tokens.muted,
+    }
 }
 
 fn show_line(line: &Line, tokens: &Tokens, ui: &mut Ui) {

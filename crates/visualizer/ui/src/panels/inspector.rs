@@ -3,11 +3,12 @@
 use egui::text::LayoutJob;
 use egui::{Color32, Response, RichText, Ui};
 use figures::text::counted;
-use trace::Name;
+use results::explanation::{Explanation, StepKind};
+use trace::{EventId, Name};
 
 use crate::app::command::Command;
 use crate::app::fonts;
-use crate::layout::{Inspection, RangeSummary, Thing, WhyLink, WhyStep, format_time, grouped, subject};
+use crate::layout::{Inspection, RangeSummary, Thing, WhyStep, format_time, grouped, subject};
 use crate::model::wording::node;
 use crate::model::{RecordId, Severity};
 use crate::panels::events::{append_node, text_format};
@@ -29,6 +30,9 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         if let Some(figures) = &scene.figures {
             show_selected_time(scene, figures, ui, commands);
         }
+        if let Some(explanation) = &inspection.explanation {
+            show_explanation(scene, explanation, ui, commands);
+        }
         if let Some(thing) = scene.view.focus.thing {
             show_selection(scene, thing, ui, commands);
         }
@@ -42,6 +46,26 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         show_fields(scene, inspection, ui);
         show_effects(scene, inspection, ui, commands);
     });
+}
+
+/// Lists the steps of a violation. A click goes to the moment of one, and keeps the list.
+fn show_explanation(scene: &Scene, explanation: &Explanation, ui: &mut Ui, commands: &mut Vec<Command>) {
+    let (tokens, model) = (scene.tokens, scene.model);
+    section(ui, "Why", &counted(explanation.steps.len() as u64, "step"), true, |ui| {
+        ui.label(RichText::new(fonts::readable(ui.ctx(), &format!("{}.", explanation.harm)).0).bold());
+        for (number, step) in (1..).zip(&explanation.steps) {
+            let glyph = if step.kind == StepKind::Fault { "\u{26a1}".to_owned() } else { number.to_string() };
+            let of_event = step.event.and_then(|id| model.index_of(EventId(id)));
+            let index = of_event.or(step.at.map(|at| model.index_at(at)));
+            let colour = super::explanation::colour_of(step.kind, tokens);
+            let entry = Entry { glyph: &glyph, node: Name::new(""), text: &step.text, colour, time: &step.remark };
+            let label = format!("why {number}: {}", step.text);
+            if entry.show(scene, ui, index == Some(scene.view.focus.event), &label).clicked() {
+                commands.extend(index.map(Command::StepOfViolation));
+            }
+        }
+    });
+    ui.separator();
 }
 
 /// Shows the statistics of the selected time range.
@@ -144,7 +168,9 @@ fn show_violations(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
 
 fn show_causes(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &mut Vec<Command>) {
     let steps = &inspection.why;
-    section(ui, "Why", &counted(steps.len() as u64, "step"), true, |ui| {
+    // The explanation of a violation says more than the chain of one event.
+    let (title, is_open) = if inspection.explanation.is_some() { ("Recorded causes", false) } else { ("Why", true) };
+    section(ui, title, &counted(steps.len() as u64, "step"), is_open, |ui| {
         let mut seen_subjects = std::collections::BTreeSet::new();
         let mut repeats = 0;
         for (i, step) in steps.iter().enumerate().skip(1) {
@@ -176,14 +202,6 @@ fn show_cause(scene: &Scene, ui: &mut Ui, i: usize, step: &WhyStep, commands: &m
     if step.folded > 0 {
         let folded = format!("   \u{2026} {} between, such as frames", counted(step.folded as u64, "step"));
         ui.label(RichText::new(folded).small().color(tokens.muted));
-    }
-    let link_caption = match step.link {
-        WhyLink::Cause => None,
-        WhyLink::Suspect => Some("the last fault before it"),
-        WhyLink::Proof => Some("what else proves it"),
-    };
-    if let Some(link_caption) = link_caption {
-        ui.label(RichText::new(link_caption).small().color(tokens.muted));
     }
     let glyph = if step.fault { "\u{26a1}" } else { "\u{2190}" };
     let colour = if step.fault { tokens.fault } else { tokens.text };

@@ -24,7 +24,7 @@ fn matching_commands(scene: &Scene, text: &str) -> Vec<Entry> {
     let fixed = [
         ("Play or pause", Command::Play),
         ("Automatic speed on or off", Command::Pace),
-        ("Show me why: the first violation and its causes", Command::ShowWhy),
+        ("Show me why: the main violation and its steps", Command::ShowWhy),
         ("Next violation", Command::Jump(Jump::Violation, forward)),
         ("Previous violation", Command::Jump(Jump::Violation, backward)),
         ("Next leader change", Command::Jump(Jump::LeaderChange, forward)),

@@ -162,9 +162,6 @@ pub fn show_life(scene: &Scene, life: &Life, ui: &mut Ui, commands: &mut Vec<Com
         }
     }
     describe_fates(life).iter().for_each(|fate| show_fate(scene, ui, &fate.words, fate.bad));
-    if let Some((_, fault)) = life.blame {
-        show_blame(scene, ui, "record", fault, commands);
-    }
     show_steps(scene, ui, &steps_of(life), commands);
 }
 
@@ -173,19 +170,6 @@ pub fn show_fate(scene: &Scene, ui: &mut Ui, text: &str, is_bad: bool) {
     let (sign, colour) =
         if is_bad { ("\u{26a0}", scene.tokens.violation_text) } else { ("\u{2714}", scene.tokens.text) };
     ui.label(RichText::new(format!("{sign} {text}")).color(colour).bold());
-}
-
-/// Links to the fault behind a bad outcome. `noun` is `record` or `message`.
-pub fn show_blame(scene: &Scene, ui: &mut Ui, noun: &str, fault: usize, commands: &mut Vec<Command>) {
-    let event = &scene.model.events()[fault];
-    let description = format!("\u{26a1} Behind it: {}", scene.model.describe(event));
-    let link = ui.link(RichText::new(&description).color(scene.tokens.fault));
-    link.widget_info(|| {
-        WidgetInfo::labeled(Role::Link, true, format!("the fault that ended the {noun}: {description}"))
-    });
-    if link.clicked() {
-        commands.push(Command::Event(fault));
-    }
 }
 
 /// Lists the steps. A click goes to the time of one.

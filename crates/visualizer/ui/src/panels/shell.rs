@@ -29,7 +29,7 @@ pub fn story(scene: &Scene, story: &Story, ui: &mut Ui, commands: &mut Vec<Comma
     ui.with_layout(Layout::right_to_left(Align::TOP), |ui| {
         if story.violation.is_some() {
             let button = ui.add(primary_button("Show me why", scene.tokens));
-            if button.on_hover_text("Go to the violation and list its causes").clicked() {
+            if button.on_hover_text("Go to the violation and list the steps that led to it").clicked() {
                 commands.push(Command::ShowWhy);
             }
         }

@@ -17,40 +17,21 @@ fn the_app_opens_at_the_violation_and_names_its_fault() {
     assert_eq!(harness.state().view().unwrap().focus.offset, Some(283), "the first record that is lost");
     harness.get_by_label("broker-1 offset 283, diverged, acknowledged but lost");
     assert!(harness.query_all_by_label_contains("507 of 1,283").next().is_some());
-    harness.get_by_label_contains("The fault behind it: isolate broker-1");
+    assert!(harness.query_by_label_contains("The fault behind it").is_none(), "no further run has shown a fault");
 }
 
 #[test]
 #[ignore = "slow"]
-fn clicking_the_headline_fault_moves_the_focus_and_back_returns() {
+fn each_step_of_a_violation_leads_to_its_moment_and_back_returns() {
     let mut harness = example(true, Theme::Dark);
-    let before = focus(&harness);
-    harness.get_by_label_contains("The fault behind it").click();
-    harness.run_ok();
-    assert!(matches!(model(&harness).events()[focus(&harness)].kind, EventKind::FaultBegan { .. }));
+    for (step, kind) in [("why 1: broker-1 appends", "Appended"), ("why 4: broker-1 truncates", "Truncated")] {
+        harness.get_by_label_contains(step).click_accesskit();
+        harness.run_ok();
+        assert_eq!(model(&harness).kind_name(focus(&harness)), kind);
+    }
     harness.key_press_modifiers(Modifiers::ALT, Key::ArrowLeft);
     harness.run_ok();
-    assert_eq!(focus(&harness), before);
-}
-
-#[test]
-#[ignore = "slow"]
-fn the_why_chain_leads_from_the_violation_to_its_fault_by_clicks() {
-    let mut harness = example(true, Theme::Dark);
-    for _ in 0..60 {
-        let at = focus(&harness);
-        if matches!(model(&harness).events()[at].kind, EventKind::FaultBegan { .. }) {
-            return;
-        }
-        let fault = harness.query_all_by_label_contains("world fault cut").next();
-        match fault {
-            Some(fault) => fault.click_accesskit(),
-            None => harness.get_by_label_contains("why 1:").click_accesskit(),
-        }
-        harness.run_ok();
-        assert!(focus(&harness) < at, "a cause must precede its effect");
-    }
-    panic!("no fault was reached");
+    assert_eq!(model(&harness).kind_name(focus(&harness)), "Appended");
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Tests of selecting a record or a time range, and of notes, copied commands and comparisons.
 
-use crate::support::{example, focus, has_label, mail, model, run};
+use crate::support::{example, focus, has_label, mail, run};
 use egui::{Key, Modifiers};
 use egui_kittest::Harness;
 use egui_kittest::kittest::Queryable as _;
@@ -15,7 +15,7 @@ fn type_text(harness: &mut Harness<App>, text: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn a_record_is_found_by_its_value_and_its_life_ends_at_a_fault() {
+fn a_record_is_found_by_its_value_and_its_life_ends_with_the_truncation() {
     let mut harness = example(true, Theme::Dark);
     harness.key_press_modifiers(Modifiers::COMMAND, Key::F);
     harness.run_steps(3);
@@ -27,9 +27,6 @@ fn a_record_is_found_by_its_value_and_its_life_ends_at_a_fault() {
     }
     assert!(has_label(&harness, "for mail-service-0: lost"));
     assert!(has_label(&harness, "broker-1 truncated it at 40."), "the timeline has the steps as well");
-    harness.get_by_label_contains("the fault that ended the record").click_accesskit();
-    harness.run_ok();
-    assert_eq!(model(&harness).kind_name(focus(&harness)), "FaultBegan");
 }
 
 #[test]

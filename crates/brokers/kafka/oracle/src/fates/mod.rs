@@ -21,7 +21,7 @@ use crate::records::{Outcome, Record};
 use crate::share;
 use crate::sparse::{Table, recent_entry};
 use early_commit::EarlyCommit;
-use offsets::Offsets;
+pub(crate) use offsets::Offsets;
 use repeats::RepeatCause;
 
 /// A reader that the scenario declares.
@@ -82,8 +82,12 @@ impl RecordCount {
     }
 }
 
-/// Computes the fates of all acknowledged records, by topic and reader.
-pub(crate) fn compute(ctx: &FinalContext) -> Vec<FateRow> {
+/// Gets a fate, the reader, the producer with the record's number, and the record.
+type FateListener<'a> = &'a mut dyn FnMut(Fate, Name, (Name, u64), &Record);
+
+/// Computes the fates of all acknowledged records, by topic and reader. `on_fate` gets those of built-in readers, except for
+/// [`Fate::Processed`].
+pub(crate) fn compute(ctx: &FinalContext, on_fate: FateListener<'_>) -> Vec<FateRow> {
     let mut offsets = Offsets::default();
     let mut readers: Table<Name, Vec<Reader>> = Table::default();
     let mut by_reason: Map<(Name, Name), Map<(Fate, Reason), RecordCount>> = Map::new();
@@ -117,6 +121,7 @@ pub(crate) fn compute(ctx: &FinalContext) -> Vec<FateRow> {
                     }
                 }
             };
+            on_fate(fate, reader.name, (producer, sequence), record);
             by_reason.entry((fate, reason)).or_insert(RecordCount::new(record, (event, at))).count += 1;
         }
     }

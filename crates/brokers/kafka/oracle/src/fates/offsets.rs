@@ -7,7 +7,7 @@ use crate::sparse::Table;
 
 /// Offsets by producer and sequence number. A partition is indexed on first use; most never are.
 #[derive(Default)]
-pub(super) struct Offsets(Table<Partition, Table<(Name, u64), i64>>);
+pub(crate) struct Offsets(Table<Partition, Table<(Name, u64), i64>>);
 
 impl Offsets {
     /// The last offset at which the record was read.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use trace::{Event, EventId, EventKind, FrameInfo, Name, Partition, TransactionState};
 
-use crate::model::life_event::AbortReason;
+use crate::model::AbortReason;
 
 /// A transaction, from the addition of its first partition until all its markers were written.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

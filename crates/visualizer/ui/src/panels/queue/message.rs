@@ -7,7 +7,7 @@ use crate::app::command::Command;
 use crate::app::fonts;
 use crate::layout::{Thing, View, format_time};
 use crate::model::{Model, text_of};
-use crate::panels::record::{Step, show_blame, show_fate, show_steps};
+use crate::panels::record::{Step, show_fate, show_steps};
 use crate::panels::timeline::frame::Frame;
 use crate::panels::timeline::record::paint_steps;
 use crate::panels::{Scene, line};
@@ -23,10 +23,6 @@ fn steps(model: &Model, history: &MessageHistory) -> Vec<Step> {
 pub fn show_history(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let Some(history) = scene.view.message_history(scene.model) else { return };
     history.outcomes.iter().for_each(|outcome| show_fate(scene, ui, &outcome.text, outcome.is_bad));
-    let decisive = history.decisive.and_then(|event| scene.model.index_of(event));
-    if let Some(fault) = decisive.and_then(|index| scene.model.fault_behind(index)) {
-        show_blame(scene, ui, "message", fault, commands);
-    }
     show_steps(scene, ui, &steps(scene.model, &history), commands);
 }
 
