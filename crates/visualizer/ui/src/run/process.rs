@@ -207,6 +207,12 @@ mod tests {
     }
 
     #[test]
+    fn a_reported_error_is_returned_without_the_warnings() {
+        let script = r#"echo warning: a >&2; echo '{"error":"a.toml:4: no key"}' >&2; exit 2"#;
+        assert_eq!(wait_for_exit(&mut start(script, None)), Err("a.toml:4: no key".into()));
+    }
+
+    #[test]
     fn dropping_a_job_kills_its_process() {
         let started_at = Instant::now();
         drop(start("exec sleep 600", None));
