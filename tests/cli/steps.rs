@@ -96,7 +96,7 @@ fn steps_on_queue_brokers(name: &str, rest: &str) -> [String; 2] {
 
 #[test]
 #[ignore = "slow"]
-fn a_duplicate_in_a_queue_shows_the_lost_confirmation_and_both_copies() {
+fn a_duplicate_in_a_queue_shows_the_lost_response_and_both_copies() {
     let rest = r#"
         expect = { always = ["default", "duplicate"] }
         fault = [

@@ -10,7 +10,7 @@ use visualizer_ui::app::{App, Settings, Start};
 use visualizer_ui::theme::Theme;
 
 #[test]
-fn the_app_opens_at_the_violation_and_names_its_fault() {
+fn the_app_opens_at_the_violation_and_guesses_no_fault() {
     let harness = example(true, Theme::Dark);
     let violation = &model(&harness).outline().violations[0];
     assert_eq!(Some(focus(&harness)), violation.commits, "the focus is on the committing event, not on the report");
@@ -252,7 +252,7 @@ fn an_invalid_file_is_reported_and_the_app_stays_usable() {
 
 #[test]
 #[ignore = "slow"]
-fn every_violation_leads_to_its_fault_and_shows_its_own_record() {
+fn every_violation_has_its_steps_and_shows_its_own_record() {
     let mut harness = example(true, Theme::Dark);
     let count = model(&harness).outline().violations.len();
     assert_eq!(count, 2);
@@ -260,8 +260,8 @@ fn every_violation_leads_to_its_fault_and_shows_its_own_record() {
         run(&mut harness, Command::GoTo(format!("violation:{number}").parse().unwrap()));
         let focus = harness.state().view().unwrap().focus;
         assert_eq!(focus.violation, Some(number - 1));
-        let found = harness.query_all_by_label_contains("world fault cut").next().is_some();
-        assert!(found, "violation {number} names no fault");
+        let found = harness.query_all_by_label_contains("why 1: broker-").next().is_some();
+        assert!(found, "violation {number} has no steps");
     }
     assert_ne!(harness.state().view().unwrap().focus.offset, Some(283), "offset 283 belongs to the first violation");
 }

@@ -65,7 +65,7 @@ fn a_violation_leads_to_the_life_of_its_message() {
         "journey 4: broker-1 stops: crash",
     ];
     assert_shown(&harness, &life);
-    assert_shown(&harness, &["in mail: lost: it is not persistent", "Behind it: fault crash-1"]);
+    assert_shown(&harness, &["in mail: lost: it is not persistent"]);
 }
 
 #[test]

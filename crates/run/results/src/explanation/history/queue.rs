@@ -1,4 +1,4 @@
-//! Words the steps of the messages of a queue broker.
+//! Words the steps of the messages of a queue broker, in words that fit RabbitMQ and ActiveMQ alike.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -75,10 +75,10 @@ fn moment(index: usize, kind: StepKind, is_first: bool) -> Option<Moment> {
     Some(match kind {
         StepKind::Published if is_first => new(Role::Sent, "sends", ""),
         StepKind::Published => new(Role::Retried, "sends", " again"),
-        StepKind::Confirmed => new(Role::Promised, "gets the broker's confirmation of", ""),
-        StepKind::SentUnconfirmed => new(Role::Promised, "sends", " without waiting for a confirmation"),
+        StepKind::Confirmed => new(Role::Promised, "learns that the broker has accepted", ""),
+        StepKind::SentUnconfirmed => new(Role::Promised, "sends", " without waiting for a response"),
         StepKind::Failed(PublishFailure::ConnectionLost, _) => {
-            new(Role::Retried, "loses its connection before the confirmation of", "")
+            new(Role::Retried, "loses its connection before the response to", "")
         }
         StepKind::Failed(PublishFailure::BufferFull, _) => new(Role::Retried, "has no room in its buffer for", ""),
         StepKind::Failed(..) => new(Role::Retried, "gets a rejection of", ""),
