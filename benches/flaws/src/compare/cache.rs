@@ -145,9 +145,10 @@ impl FlawRunner<'_> {
 pub fn with_flaw(plan: &Plan, flaw: &Flaw) -> Option<Plan> {
     let mut plan = plan.clone();
     let is_kafka = plan.system() == System::Kafka;
+    let has_controllers = plan.quorum().controllers > 0;
     let machines = plan.machines_mut()?;
     if is_kafka {
-        if flaw.needs_controllers() && machines.controllers == 0 {
+        if flaw.needs_controllers() && !has_controllers {
             return None;
         }
         let version = machines.config.value(KAFKA_VERSION);

@@ -99,6 +99,7 @@ fn add_fault(plan: &mut Plan, kind: FaultKind) {
         trigger: Trigger::At(Duration::ZERO),
         step: None,
         kind,
+        upgrade_to: None,
         optional: true,
         max_down: None,
     });
@@ -111,7 +112,7 @@ pub fn with_aborts(scenario: &Plan, writes: &[&ProgramStep]) -> Plan {
         let (id, trigger) = (format!("abort-{index}"), Trigger::At(Duration::from_secs(2 * index)));
         let kind = FaultKind::ResetConnections { from: Selector::emitter(), to: Selector::Node(write.peer.clone()) };
         let step = Some(AtStep::new(write.service.clone(), write.name.to_string(), true, 1));
-        plan.faults.push(Fault { id, trigger, step, kind, optional: true, max_down: None });
+        plan.faults.push(Fault { id, trigger, step, kind, upgrade_to: None, optional: true, max_down: None });
     }
     let inputs = Duration::from_secs((2 * writes.len() + INPUTS_AFTER_ABORTS) as u64);
     (plan.phases.inputs_stop, plan.phases.chaos) = (Some(inputs), inputs.plus(INTERVAL));

@@ -30,6 +30,7 @@ pub use self::help::glossary::{GLOSSARY, Term};
 pub use self::help::kafka::write_errors::{WRITE_ERRORS, WriteError};
 pub use self::help::templates::ProgramTemplate;
 pub use self::import::kafka::described::{DescribedCluster, DescribedTopic, Remark, scenario_of};
+pub use self::import::kafka::properties::original::PassedSettings;
 pub use self::import::kafka::properties::{Destination, Properties, Topology, Unapplied};
 pub use self::options::{Folder, Options, ReadFile};
 pub use self::read::variants::Variant;

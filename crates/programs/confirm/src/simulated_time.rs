@@ -21,7 +21,6 @@ impl RealPlan {
             machines.flaws.clear();
         }
         plan.expect.violation.retain(|oracle| !support::is_unchecked(full_plan, oracle));
-        plan.original.upgrades.retain(|id, _| skipped.iter().all(|it| it.fault != *id));
         system_of(full_plan).declare_choices(&mut plan, simulated);
         let mut real = RealPlan::with_skipped(plan, skipped, simulated);
         real.left_out.extend(built_in_only(full_plan).into_iter().chain(original_only(full_plan)));
@@ -30,11 +29,12 @@ impl RealPlan {
 }
 
 /// The parts of a plan that the built-in brokers do not apply.
-fn original_only(Plan { original, .. }: &Plan) -> impl Iterator<Item = Obstacle> {
-    let settings = original.config.keys().chain(original.topic_configs.values().flat_map(|it| it.keys()));
-    let parts = (settings.map(|name| format!("setting {name}")))
-        .chain(original.plugins.iter().map(|plugin| format!("plugin {plugin}")))
-        .chain(original.upgrades.keys().map(|fault| format!("upgrade_to of fault {fault}")));
+fn original_only(plan: &Plan) -> impl Iterator<Item = Obstacle> {
+    let of_topics = plan.topics().iter().flat_map(|topic| topic.original_config.keys());
+    let upgrades = plan.faults.iter().filter(|fault| fault.upgrade_to.is_some());
+    let parts = (plan.original.config.keys().chain(of_topics).map(|name| format!("setting {name}")))
+        .chain(plan.original.plugins.iter().map(|plugin| format!("plugin {plugin}")))
+        .chain(upgrades.map(|fault| format!("upgrade_to of fault {}", fault.id)));
     parts.map(|part| Obstacle::new(part, "only the original broker has it"))
 }
 

@@ -91,7 +91,7 @@ impl NodeControl for AllPrograms {
     }
 
     fn upgrade(&self, run: &RunContext, fault: &Fault, nodes: &[Name]) {
-        if let Some(release) = run.plan.original.upgrades.get(&fault.id) {
+        if let Some(release) = &fault.upgrade_to {
             nodes.iter().filter_map(|node| run.programs().originals.get(*node)).for_each(|node| node.upgrade(release));
         }
     }

@@ -81,7 +81,7 @@ pub fn prepare(plan: &Plan, train: Train<'_>) -> Result<Option<Prepared>, String
     let product = product::of(plan.system());
     adapt::refuse_unsupported(plan)?;
     let mut folders = product::Folders::new();
-    for release in plan.original.releases() {
+    for release in plan.original_releases() {
         if folders.iter().all(|(known, _)| known != release) {
             folders.push((release.clone(), location::find(plan.system(), release)?));
         }

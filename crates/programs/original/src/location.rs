@@ -51,7 +51,7 @@ fn key_files(system: System, folder: &Path) -> impl Iterator<Item = PathBuf> {
 
 /// The files that change when a release of the plan is replaced, or one of its plugins.
 pub fn identifying_files(plan: &Plan) -> Vec<PathBuf> {
-    let folders = plan.original.releases().filter_map(|release| find(plan.system(), release).ok());
+    let folders = plan.original_releases().filter_map(|release| find(plan.system(), release).ok());
     let of_releases = folders.flat_map(|folder| key_files(plan.system(), &folder).collect::<Vec<_>>());
     let with_content =
         |path: &Path| names_in(path).map(|name| path.join(name)).chain([path.into()]).collect::<Vec<_>>();

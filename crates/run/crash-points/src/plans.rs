@@ -190,6 +190,7 @@ pub fn with_restart(plan: &Plan, service: &str, at: Duration) -> Plan {
         trigger: Trigger::At(at),
         step: None,
         kind,
+        upgrade_to: None,
         optional,
         max_down: None,
     });

@@ -132,6 +132,7 @@ impl<'a> Trial<'a> {
             trigger: Trigger::At(at),
             step,
             kind,
+            upgrade_to: None,
             optional: self.added > 1,
             max_down: None,
         });

@@ -34,8 +34,8 @@ pub fn originals_that_fit(plan: &Plan) -> Option<usize> {
 }
 
 fn original_nodes(plan: &Plan) -> u64 {
-    let cluster = plan.machines();
-    let nodes = cluster.brokers + cluster.zookeepers + if cluster.combined { 0 } else { cluster.controllers };
+    let quorum = plan.quorum();
+    let nodes = plan.machines().brokers + quorum.zookeepers + if quorum.combined { 0 } else { quorum.controllers };
     if plan.original.is_selected() { nodes.into() } else { 0 }
 }
 

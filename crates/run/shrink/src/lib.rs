@@ -70,8 +70,8 @@ impl Size {
             partitions: u64::from(partitions) + queues as u64,
             partition_term: Terms::of(plan.system()).partition,
             brokers: plan.machines().brokers,
-            zookeepers: plan.machines().zookeepers,
-            controllers: plan.machines().controllers,
+            zookeepers: plan.quorum().zookeepers,
+            controllers: plan.quorum().controllers,
         }
     }
 }

@@ -80,6 +80,6 @@ mod tests {
         let plan = scenario::parse_plan("plan.toml", &format!("{text}original.release = \"3.9.1\"")).unwrap();
         let target = ShrinkTarget { wanted: "flow/missing".into(), schedules: 1 };
         let small = Search::new(target, vec![NeedsKill], 1_000).unwrap().shrink(plan);
-        assert_eq!(small.original.releases().collect::<Vec<_>>(), ["3.9.1"]);
+        assert_eq!(small.original_releases().collect::<Vec<_>>(), ["3.9.1"]);
     }
 }

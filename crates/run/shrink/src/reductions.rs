@@ -58,12 +58,10 @@ pub fn candidate_with(plan: &Plan, change: impl FnOnce(&mut Plan)) -> Option<Pla
     (smaller != *plan).then_some(smaller)
 }
 
-/// Removes the entries of groups, topics and faults that the plan no longer has.
+/// Removes the entries of groups that the plan no longer has.
 fn remove_unused_entries(plan: &mut Plan) {
-    plan.original.upgrades.retain(|id, _| plan.faults.iter().any(|fault| fault.id == *id));
     let has_programs = plan.has_programs();
     let Some(cluster) = &mut plan.cluster else { return };
-    plan.original.topic_configs.retain(|name, _| cluster.topics().iter().any(|topic| topic.name == *name));
     // A program may be in a group that the plan does not name.
     if let Some(groups) = cluster.groups_mut()
         && !has_programs
@@ -74,6 +72,10 @@ fn remove_unused_entries(plan: &mut Plan) {
 
 fn machines_of(plan: &mut Plan) -> &mut plan::Machines {
     plan.machines_mut().expect("only a plan with a cluster has these reductions")
+}
+
+fn quorum_of(plan: &mut Plan) -> &mut plan::Quorum {
+    plan.quorum_mut().expect("only a plan with an ensemble or controllers has these reductions")
 }
 
 fn topics_of(plan: &mut Plan) -> &mut Vec<plan::Topic> {
@@ -143,11 +145,11 @@ fn fewer_partitions(plan: &Plan) -> Vec<Plan> {
 
 fn fewer_nodes(plan: &Plan) -> Vec<Plan> {
     let mut smaller = Vec::new();
-    if plan.machines().zookeepers > 1 {
-        smaller.extend(candidate_with(plan, |plan| machines_of(plan).zookeepers = 1));
+    if plan.quorum().zookeepers > 1 {
+        smaller.extend(candidate_with(plan, |plan| quorum_of(plan).zookeepers = 1));
     }
-    if plan.machines().controllers > 1 && !plan.machines().combined {
-        smaller.extend(candidate_with(plan, |plan| machines_of(plan).controllers = 1));
+    if plan.quorum().controllers > 1 && !plan.quorum().combined {
+        smaller.extend(candidate_with(plan, |plan| quorum_of(plan).controllers = 1));
     }
     if plan.machines().brokers > 1 {
         smaller.extend(candidate_with(plan, remove_broker));

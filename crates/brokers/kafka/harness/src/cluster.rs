@@ -85,7 +85,7 @@ impl Cluster for Kafka {
     }
 
     fn node_groups(&self, plan: &Plan) -> Vec<&'static str> {
-        vec![plan.machines().metadata_nodes().group, "brokers"]
+        vec![plan.quorum().nodes().group, "brokers"]
     }
 
     /// A broker recovers until it is back in every ISR, and a metadata node until it leads or follows.

@@ -97,9 +97,9 @@ pub(super) fn context(plan: &Plan) -> Context {
         unclean: brokers.iter().any(is_unclean) || versions.any(|it| is_unclean(&it.effective_config(plan.machines()))),
         verifies_transactions: brokers.iter().all(|it| it.boolean("transaction.partition.verification.enable")),
         flush_every_message: brokers.iter().all(|config| config.integer("log.flush.interval.messages") == 1),
-        kraft: plan.machines().controllers > 0,
-        combined: if plan.machines().combined {
-            (1..=plan.machines().controllers).map(|id| trace::broker_name(id as i32)).collect()
+        kraft: plan.quorum().controllers > 0,
+        combined: if plan.quorum().combined {
+            (1..=plan.quorum().controllers).map(|id| trace::broker_name(id as i32)).collect()
         } else {
             Default::default()
         },

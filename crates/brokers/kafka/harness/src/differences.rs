@@ -32,7 +32,7 @@ pub(crate) const DIFFERENCES: &[KnownDifference] = &[
     KnownDifference {
         id: "atomic-config-change",
         applies: |run| {
-            run.plan.machines().zookeepers > 0 && run.has_fault_during(&[Crash, PowerLoss], &[SetConfig], |_, _| true)
+            run.plan.quorum().zookeepers > 0 && run.has_fault_during(&[Crash, PowerLoss], &[SetConfig], |_, _| true)
         },
         influence: Influence::Outcome,
         text: "a changed setting and its notification are one write to ZooKeeper, where Kafka can crash between two. Repeat the run with --original",

@@ -10,7 +10,7 @@ use super::nodes::log_dirs;
 pub(super) fn log_dir_prefixes(plan: &Plan, log_dir: u32) -> Vec<String> {
     let failing = log_dirs(plan.machines()).into_iter().nth(log_dir.saturating_sub(1) as usize);
     // `metadata.log.dir` is the first of `log.dirs`.
-    let metadata = (log_dir == 1 && plan.machines().controllers > 0).then(|| "metadata".to_owned());
+    let metadata = (log_dir == 1 && plan.quorum().controllers > 0).then(|| "metadata".to_owned());
     failing.into_iter().chain(metadata).map(|directory| format!("{directory}/")).collect()
 }
 

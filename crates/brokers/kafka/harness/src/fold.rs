@@ -41,7 +41,7 @@ pub(crate) struct KafkaFold {
 impl KafkaFold {
     pub fn new(plan: &Plan) -> KafkaFold {
         KafkaFold {
-            metadata_nodes: nodes_of(plan, plan.machines().metadata_nodes().group),
+            metadata_nodes: nodes_of(plan, plan.quorum().nodes().group),
             flows: plan.keeps_contents().then(|| TopicHistory::new(plan)),
             ..KafkaFold::default()
         }

@@ -20,12 +20,12 @@ const REGISTRATION_TIMEOUT_NS: u64 = 5_000_000_000;
 /// Registers the brokers and the metadata nodes without starting them.
 pub fn add_cluster(RunContext { world, plan, state, shutdowns, .. }: &RunContext) {
     let members: BTreeMap<u32, Name> =
-        (1..=plan.machines().zookeepers).map(|id| (id, Name::new(&format!("zk-{id}")))).collect();
+        (1..=plan.quorum().zookeepers).map(|id| (id, Name::new(&format!("zk-{id}")))).collect();
     for id in members.keys().copied() {
         let config = member_config(plan, id, members.clone());
         world.add_node(&format!("zk-{id}"), move |host| Box::pin(zookeeper::run_member(host, config.clone())));
     }
-    let dedicated_controllers = if plan.machines().combined { 0 } else { plan.machines().controllers };
+    let dedicated_controllers = if plan.quorum().combined { 0 } else { plan.quorum().controllers };
     for id in 1..=dedicated_controllers {
         let config = controller_config(plan, id);
         world.add_node(&format!("controller-{id}"), move |host| broker::run_controller_node(host, config.clone()));
@@ -56,7 +56,7 @@ fn users(plan: &Plan) -> Users {
 ///
 /// A broker starts when the previous one has registered, so that the first broker is the first controller under every schedule.
 pub async fn boot(RunContext { world, plan, .. }: &RunContext, judge: &Judge, cause: EventId) {
-    for node in plan.group(plan.machines().metadata_nodes().group).unwrap_or_default() {
+    for node in plan.group(plan.quorum().nodes().group).unwrap_or_default() {
         world.start(&node, cause);
     }
     for id in 1..=plan.machines().brokers as i32 {
@@ -92,11 +92,11 @@ const CONTROLLER_PORT: u16 = 9093;
 
 /// The addresses of the KRaft controllers, by node id.
 fn voters(plan: &Plan) -> BTreeMap<i32, Address> {
-    let stem = plan.machines().metadata_nodes().stem;
+    let stem = plan.quorum().nodes().stem;
     let address = |id: u32| Address::new(format!("{stem}-{id}").as_str(), CONTROLLER_PORT);
     // In combined mode, a controller has its broker's id.
-    let first = if plan.machines().combined { 0 } else { CONTROLLER_ID_BASE };
-    (1..=plan.machines().controllers).map(|id| (first + id as i32, address(id))).collect()
+    let first = if plan.quorum().combined { 0 } else { CONTROLLER_ID_BASE };
+    (1..=plan.quorum().controllers).map(|id| (first + id as i32, address(id))).collect()
 }
 
 fn controller_config(plan: &Plan, id: u32) -> BrokerConfig {
@@ -132,7 +132,7 @@ fn broker_config(plan: &Plan, id: u32) -> BrokerConfig {
         rack: plan.machines().rack(id).map(str::to_owned),
         port: KAFKA_PORT,
         advertised: Address::new(&name, KAFKA_PORT),
-        zookeeper: (1..=plan.machines().zookeepers).map(|id| Address::new(&format!("zk-{id}"), 2181)).collect(),
+        zookeeper: (1..=plan.quorum().zookeepers).map(|id| Address::new(&format!("zk-{id}"), 2181)).collect(),
         controllers: voters(plan),
         settings,
         flaws: flaws(plan),

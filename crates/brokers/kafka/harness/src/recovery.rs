@@ -69,7 +69,7 @@ pub(super) fn spec(plan: &Plan, context: &Context) -> Option<RecoverySpec> {
     let controller_request = if context.kraft { 0 } else { settings.longest("request.timeout.ms") };
     let mut spec = RecoverySpec {
         brokers: names("brokers"),
-        voters: names(cluster.metadata_nodes().group),
+        voters: names(plan.quorum().nodes().group),
         margin_ns: MIN_MARGIN_NS + ROUND_TRIPS * round_trip + 2 * fetch_wait,
         election_ns: control.election_ns,
         session_ns: control.session_ns,
@@ -109,7 +109,7 @@ fn kraft_times(plan: &Plan, settings: &Settings) -> ControlTimes {
     let tolerance_ns = fetch_tolerance.min(settings.shortest(&election)).min(session_tolerance.saturating_sub(linger));
     let [election, fetch, request] = [election, fetch, request].map(|name| settings.longest(&name));
     // A deposed leader resigns after 1.5 fetch timeouts. A node then gives up on it, and tries each voter in turn.
-    let discovery = 3 * fetch + u64::from(plan.machines().controllers) * request;
+    let discovery = 3 * fetch + u64::from(plan.quorum().controllers) * request;
     ControlTimes {
         election_ns: discovery + ELECTION_ROUNDS * (fetch + 2 * election),
         session_ns: settings.longest(session) + linger,

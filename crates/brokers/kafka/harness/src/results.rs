@@ -40,14 +40,14 @@ impl Reporter for Kafka {
         });
         let topics: String =
             abbreviate(topics.collect(), "more topics").iter().flat_map(|topic| ["; ", topic]).collect();
-        let (brokers, metadata) = (plan.machines().brokers, plan.machines().metadata_nodes());
+        let (brokers, metadata) = (plan.machines().brokers, plan.quorum().nodes());
         let flaws = match plan.machines().flaws.as_slice() {
             [] => String::new(),
             flaws => format!("; with flaw {}", flaws.join(", ")),
         };
-        let metadata_nodes = match plan.machines().combined {
+        let metadata_nodes = match plan.quorum().combined {
             true => format!("{} of them controllers", metadata.count),
-            false if plan.machines().zookeepers > 0 => counted(metadata.count, "ZooKeeper node"),
+            false if plan.quorum().zookeepers > 0 => counted(metadata.count, "ZooKeeper node"),
             false => counted(metadata.count, "controller"),
         };
         let nodes = format!("{}, {metadata_nodes}", counted(brokers, "broker"));

@@ -100,7 +100,7 @@ fn print(out: &mut impl Write, scenario: &Scenario, plan: &plan::Plan) -> Result
     print_variants(out, scenario)?;
     writeln!(out, "nodes     {}", plan.nodes().join(" "))?;
     (View::of(plan).print_topology)(out, plan)?;
-    print_original(out, &plan.original)?;
+    print_original(out, plan)?;
     print_programs(out, plan)?;
     if !plan.machines().flaws.is_empty() {
         writeln!(out, "flaws     {}", plan.machines().flaws.join(", "))?;
@@ -123,7 +123,7 @@ fn print(out: &mut impl Write, scenario: &Scenario, plan: &plan::Plan) -> Result
         let lasts = fault.kind.lasts().map_or(", until settle".to_owned(), |lasts| format!(", for {lasts}"));
         let optional = if fault.optional { " (optional)" } else { "" };
         let step = fault.step.as_ref().map(|step| format!(", {step} from then on")).unwrap_or_default();
-        let upgrade = plan.original.upgrades.get(&fault.id).map(|it| format!(", upgrades to {it}")).unwrap_or_default();
+        let upgrade = fault.upgrade_to.as_ref().map(|it| format!(", upgrades to {it}")).unwrap_or_default();
         let (kind, target) = (fault.kind.name(), target(&fault.kind));
         writeln!(out, "{when:>10}  {}: {kind} {target}{lasts}{step}{upgrade}{optional}", fault.id)?;
     }
@@ -146,10 +146,12 @@ fn print(out: &mut impl Write, scenario: &Scenario, plan: &plan::Plan) -> Result
 }
 
 /// Prints the release, its plugins, and the names of the settings that it gets unchecked. Their values may be secret.
-fn print_original(out: &mut impl Write, original: &plan::Original) -> std::io::Result<()> {
+fn print_original(out: &mut impl Write, plan: &plan::Plan) -> std::io::Result<()> {
+    let original = &plan.original;
     let Some(release) = &original.release else { return Ok(()) };
+    let topic_configs = plan.original_topic_configs();
     let of_topics =
-        original.topic_configs.iter().flat_map(|(topic, it)| it.keys().map(move |name| format!("{name} of {topic}")));
+        topic_configs.iter().flat_map(|(topic, it)| it.keys().map(move |name| format!("{name} of {topic}")));
     let settings: Vec<String> = original.config.keys().cloned().chain(of_topics).collect();
     writeln!(out, "original  {}", state::one_line(release))?;
     for (label, names) in [("plugins", &original.plugins), ("passed", &settings)] {

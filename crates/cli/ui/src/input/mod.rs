@@ -63,7 +63,7 @@ fn parse(source: &Source, changes: &Changes, variant: Option<&str>) -> Result<Sc
     let is_on_original = original.is_some() || scenario.as_ref().is_ok_and(|it| it.original().is_selected());
     files.iter().for_each(|file| file.warn_of_unapplied(is_on_original));
     let scenario = scenario?;
-    let mut table = scenario.original().clone();
+    let mut table = scenario::PassedSettings::of(&scenario);
     let mut first: Vec<String> = Vec::new();
     if is_on_original {
         first.extend(files.iter().filter_map(|it| it.pass_to(&mut table)));

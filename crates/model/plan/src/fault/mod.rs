@@ -9,30 +9,49 @@ mod value;
 
 use std::fmt;
 
-use crate::{Condition, Duration, Selector};
+use crate::keys::declare_keys;
+use crate::{AtStep, Condition, Duration, Selector};
 
 pub use self::form::{FaultForm, Parameter, Takes, fault_form};
 pub use self::kinds::{FAULTS, FaultKind, FaultType};
 pub use self::value::ParameterValue;
 
-/// One fault of a plan.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Fault {
-    /// Unique in a plan, and the name of the fault's random stream. Default: `KIND-N`, where N counts the faults of
-    /// this kind from 1.
-    pub id: String,
-    /// The time or condition at which the fault fires.
-    pub trigger: Trigger,
-    /// The step of a program at which the fault fires. Steps count from the time of the trigger.
-    pub step: Option<crate::AtStep>,
-    /// The kind of fault, with its parameters.
-    pub kind: FaultKind,
-    /// Whether a run may pass even if the fault never fired or hit nothing.
-    pub optional: bool,
-    /// The maximum number of nodes in the target's group (brokers or ensemble members) that may be down at once. A
-    /// fault that would exceed it is postponed, and finally skipped. A broker counts as down until it is back in every
-    /// ISR.
-    pub max_down: Option<u32>,
+declare_keys! {
+    /// One fault of a plan.
+    #[derive(Clone, Debug, PartialEq)]
+    pub struct Fault {
+        /// The time or condition at which the fault fires.
+        pub trigger: Trigger = Trigger::At(Duration::ZERO),
+        /// The kind of fault, with its parameters.
+        pub kind: FaultKind = FaultKind::Crash { node: Selector::List(Vec::new()), down: None },
+    }
+
+    /// The moment of a fault or a note.
+    pub mod trigger {
+        /// The time at which the fault fires, from the start of chaos.
+        AT("at", example = r#""5s""#): Duration;
+        /// Instead of `at`: fires once, when this condition becomes true during chaos.
+        WHEN("when", example = r#""isr(orders/0) == 1""#): Condition;
+        /// The delay after `when` became true.
+        AFTER("after", example = r#""200ms""#): Duration = Duration::ZERO, always;
+    }
+
+    /// The other keys that every fault has. `kinds.rs` declares the parameters of each kind.
+    pub mod keys {
+        /// The name of the fault in conditions, and of its random stream; default: KIND-1, KIND-2 and so on.
+        ID("id", example = r#""cut""#): String => id;
+        /// Instead of `when`: fires at a step of a program. Steps count from `at`, which defaults to 0s.
+        STEP("step", example = r#"{ service = "billing", before = "basic.ack" }"#): Option<AtStep> = None => step;
+        /// The kind of fault.
+        KIND("kind", example = r#""crash""#): String;
+        /// With an original broker: the release with which the fault's nodes start again, as in `original.release`.
+        UPGRADE_TO("upgrade_to", example = r#""4.3.2""#): Option<String> = None => upgrade_to;
+        /// Whether a run may pass even if the fault never fired or hit nothing; default: false.
+        OPTIONAL("optional", example = "true"): bool = false => optional;
+        /// With `optional`: the maximum number of brokers, ensemble members, servers or (for `kill-client` and for
+        /// services) clients that may be down at once. A fault that would exceed it is postponed, and finally skipped.
+        MAX_DOWN("max_down", example = "1"): Option<u32> = None => max_down;
+    }
 }
 
 /// The time or condition at which a fault fires or a note is shown.

@@ -9,8 +9,6 @@ declare_keys! {
     /// One occurrence of a program's step: a request that it sends, a message or response that it receives, a sync or a fact.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub struct AtStep {
-        /// The program's service. The steps of all its nodes count.
-        pub service: String,
         /// The step's name, such as `COMMIT to db`.
         pub name: String,
         /// Whether the fault fires before the step takes effect, and not after.
@@ -20,7 +18,7 @@ declare_keys! {
     /// The keys of a fault's `step`.
     pub mod keys {
         /// A service with a `command`. The steps of all its nodes count, and `emitter` is the node that made this one.
-        SERVICE("service", example = r#""billing""#): String;
+        SERVICE("service", example = r#""billing""#): String, required => service;
         /// The name of the step, which has not taken effect when the fault fires. "any request" stands for each step
         /// that the program sends, and "any control request" for those that join, subscribe or declare.
         BEFORE("before", example = r#""COMMIT to db""#): String;

@@ -4,6 +4,7 @@ use std::fmt;
 
 use super::ToToml;
 use crate::Duration;
+use crate::values::toml::text;
 
 /// The parts of a key's declaration that do not depend on its type.
 #[derive(Clone, Copy, Debug)]
@@ -20,7 +21,10 @@ pub struct Declaration {
     pub is_for_programs: bool,
     /// Whether the key is valid without `[cluster]`, in a table in which other keys need one.
     pub works_without_cluster: bool,
-    has_default: bool,
+    /// Whether the reader reports a table without the key.
+    pub is_required: bool,
+    /// The module of the key, since keys of several modules may have one name.
+    module: &'static str,
     is_always_written: bool,
 }
 
@@ -31,6 +35,8 @@ pub enum Limit {
     None,
     /// A whole number between these two, both included.
     Range(i64, i64),
+    /// Only the key's [`words`](TypedKey::words).
+    Words,
     /// A duration that is at most as long as a phase may be.
     Delay,
     /// A duration that is a multiple of `unit`, or a number of such units.
@@ -43,10 +49,24 @@ pub enum Limit {
 }
 
 /// A key whose value is a `T`. The reader and the writer accept no other type for it.
-pub struct TypedKey<T> {
+pub struct TypedKey<T: 'static> {
     /// The name, the limit and the help.
     pub declaration: Declaration,
+    /// The words that stand for values, such as "never".
+    pub words: &'static [(&'static str, T)],
     default: Option<fn() -> T>,
+}
+
+/// A key of any type, for a list of keys.
+pub trait AnyKey {
+    /// The name, the limit and the help.
+    fn declaration(&self) -> &Declaration;
+}
+
+impl<T> AnyKey for TypedKey<T> {
+    fn declaration(&self) -> &Declaration {
+        &self.declaration
+    }
 }
 
 /// The type of a key that has a syntax of its own, such as a nested table or a choice between a word and a number.
@@ -61,15 +81,19 @@ pub struct Rewording {
 }
 
 impl Declaration {
-    /// Makes the build fail for a key that has a field and no default.
-    pub(crate) const fn with_required_default(self) -> Declaration {
-        assert!(self.has_default, "a key with a field needs a default, such as `= None`");
-        self
+    /// Whether both are the same constant. Equal names are not enough: `topics` is one key on Kafka and another on ActiveMQ.
+    pub fn is(&self, other: &Declaration) -> bool {
+        self.name == other.name && self.module == other.module
     }
 }
 
 impl<T> TypedKey<T> {
-    pub(crate) const fn new(name: &'static str, example: &'static str, help: &'static str) -> TypedKey<T> {
+    pub(crate) const fn new(
+        module: &'static str,
+        name: &'static str,
+        example: &'static str,
+        help: &'static str,
+    ) -> TypedKey<T> {
         let declaration = Declaration {
             name,
             example,
@@ -78,16 +102,34 @@ impl<T> TypedKey<T> {
             limit: Limit::None,
             is_for_programs: false,
             works_without_cluster: false,
-            has_default: false,
+            is_required: false,
+            module,
             is_always_written: false,
         };
-        TypedKey { declaration, default: None }
+        TypedKey { declaration, words: &[], default: None }
     }
 
     pub(crate) const fn with_default(mut self, default: fn() -> T) -> TypedKey<T> {
-        self.declaration.has_default = true;
         self.default = Some(default);
         self
+    }
+
+    /// The option for [`Declaration::is_required`]. A default of such a key only fills the field until the key is read.
+    pub(crate) const fn required(mut self) -> TypedKey<T> {
+        self.declaration.is_required = true;
+        self.always()
+    }
+
+    /// The option for a key that takes these words besides the values of its type.
+    pub(crate) const fn or_words(mut self, words: &'static [(&'static str, T)]) -> TypedKey<T> {
+        self.words = words;
+        self
+    }
+
+    /// The option for [`Limit::Words`].
+    pub(crate) const fn only_words(mut self, words: &'static [(&'static str, T)]) -> TypedKey<T> {
+        self.declaration.limit = Limit::Words;
+        self.or_words(words)
     }
 
     /// The option for [`Limit::Range`].
@@ -137,8 +179,12 @@ impl<T> TypedKey<T> {
     /// # Panics
     /// If the key has no default, because it is required or depends on other keys.
     pub fn default_value(&self) -> T {
-        let Some(default) = self.default else { panic!("`{}` has no default", self.name()) };
-        default()
+        self.declared_default().unwrap_or_else(|| panic!("`{}` has no default", self.name()))
+    }
+
+    /// Like [`TypedKey::default_value`], but `None` for a key without a default.
+    pub fn declared_default(&self) -> Option<T> {
+        self.default.map(|default| default())
     }
 
     /// The value as a plan has it; `None` if the plan leaves the key out.
@@ -146,11 +192,14 @@ impl<T> TypedKey<T> {
     where
         T: ToToml + PartialEq,
     {
-        let is_default = self.default.is_some_and(|default| default() == *value);
+        let is_default = self.default.is_some_and(|default| value.is_default(&default()));
         if is_default && !self.declaration.is_always_written {
             return None;
         }
-        Some(value.to_toml())
+        match self.words.iter().find(|(_, meaning)| meaning == value) {
+            Some((word, _)) => Some(text(word)),
+            None => Some(value.to_toml()),
+        }
     }
 
     pub(crate) const fn reworded(&self, example: &'static str, help: &'static str) -> Rewording {

@@ -1,31 +1,40 @@
 //! Generates the constants of keys, and the struct that holds their values, from one declaration of each key.
 
-/// Takes a struct, followed by the modules with its keys. A key is written as
+/// Takes a struct, followed by the modules with its keys. Either may be left out. A key is written as
 ///
 /// ```text
 /// /// The help of `odradek explain` and of the manual.
 /// CONSTANT("name", example = "TOML"): Type [= default] [, option]... [=> field];
 /// ```
 ///
-/// An option is a method of [`TypedKey`](super::TypedKey), such as `range(1, 9)`.
+/// An option is a method of [`TypedKey`](super::TypedKey), such as `range(1, 9)` or `required`.
 ///
-/// With `=> field`, the struct gets this field, and the key is read and written without further code. Such a key needs a
-/// default. Any other key has a rule in the reader and one in the writer, which use its constant.
+/// With `=> field`, the struct gets this field, and the key is read and written without further code. A key whose default
+/// depends on other keys declares none: the reader computes it, and a plan always has the key.
 ///
-/// The struct lists only the fields that those rules fill. Each begins with the value after its `=`, or with its type's default.
-/// A table whose keys all have rules needs no struct.
+/// The struct itself lists its other fields, as `pub field: Type [= initial] [=> KEY | KEY...],`. Each begins with its initial
+/// value, or with its type's default. `=> KEY` binds keys that are declared elsewhere or that share the field, such as one for
+/// each kind of broker. A table has at most one of them.
+///
+/// A key without a field has a rule in the reader and one in the writer, which use its constant.
 macro_rules! declare_keys {
     (
         $(#[$attribute:meta])*
-        pub struct $section:ident { $($(#[$field_attribute:meta])* pub $field:ident: $field_type:ty $(= $initial:expr)?,)* }
-        $($groups:tt)+
+        pub struct $section:ident {$(
+            $(#[$field_attribute:meta])*
+            pub $field:ident: $field_type:ty $(= $initial:expr)? $(=> $($key:path)|+)?,
+        )*}
+        $($groups:tt)*
     ) => {
         declare_keys! {
             @parse [
                 $(#[$attribute])* $section
-                { $($(#[$field_attribute])* $field: $field_type = declare_keys!(@initial $($initial)?),)* }
+                {$(
+                    $(#[$field_attribute])*
+                    $field: $field_type = declare_keys!(@initial $($initial)?) => [$($($key),+)?],
+                )*}
             ]
-            $($groups)+
+            $($groups)*
         }
     };
     (@initial) => { Default::default() };
@@ -39,7 +48,7 @@ macro_rules! declare_keys {
             $key:ident($name:literal, example = $example:literal): $type:ty $(= $default:expr)?
                 $(, $option:ident $(($($argument:expr),+))?)* $(=> $field:ident)?;
         )+}
-    )+) => {
+    )*) => {
         $(
             $(#[$group_attribute])*
             #[allow(rustdoc::broken_intra_doc_links, reason = "help names tables in brackets")]
@@ -50,7 +59,7 @@ macro_rules! declare_keys {
                 $(
                     $(#[doc = $help])+
                     pub const $key: &$crate::keys::TypedKey<$type> =
-                        &<$crate::keys::TypedKey<$type>>::new($name, $example, concat!($($help),+))
+                        &<$crate::keys::TypedKey<$type>>::new(module_path!(), $name, $example, concat!($($help),+))
                             $(.with_default(|| $default))?
                             $(.$option($($($argument),+)?))*;
                 )+
@@ -58,39 +67,56 @@ macro_rules! declare_keys {
                 /// The keys of this module, in the order of the help.
                 pub const DECLARATIONS: &[$crate::keys::Declaration] = &[$($key.declaration),+];
             }
-        )+
+        )*
 
-        declare_keys! { @struct $section $($({ ($($help),+) $group $key ($type) $($field)? })+)+ }
+        declare_keys! {
+            @struct $section
+            $($({ ($($help),+) $group $key ($type) (declare_keys!(@initial $($default)?)) $($field)? })+)*
+        }
     };
 
-    (@struct [] $({ $help:tt $group:ident $key:ident $type:tt })+) => {};
+    (@struct [] $($keys:tt)*) => {};
     (
         @struct [
             $(#[$attribute:meta])* $section:ident
-            { $($(#[$own_attribute:meta])* $own:ident: $own_type:ty = $initial:expr,)* }
+            { $($(#[$own_attribute:meta])* $own:ident: $own_type:ty = $initial:expr => [$($bound:path),*],)* }
         ]
-        $({ $help:tt $group:ident $key:ident ($type:ty) $($field:ident)? })+
+        $({ $help:tt $group:ident $key:ident ($type:ty) ($default:expr) $($field:ident)? })*
     ) => {
         $(#[$attribute])*
         #[allow(rustdoc::broken_intra_doc_links, reason = "help names tables in brackets")]
         pub struct $section {
+            $($(#[doc = concat! $help] pub $field: $type,)?)*
             $($(#[$own_attribute])* pub $own: $own_type,)*
-            $($(#[doc = concat! $help] pub $field: $type,)?)+
         }
 
+        declare_keys! {
+            @bind $section
+            ($section { $($($field: $default,)?)* $($own: $initial,)* })
+            $($({ $group::$key => $field: $type })?)*
+            $($({ $bound => $own: $own_type })*)*
+        }
+    };
+
+    // Connects each key that has a field with the writer and the reader.
+    (@bind $section:ident ($blank:expr) $({ $key:path => $field:ident: $type:ty })+) => {
         impl $crate::keys::Section for $section {
-            const FIELD_KEYS: &[$crate::keys::FieldKey<$section>] = &[$($($crate::keys::FieldKey {
-                declaration: &$group::$key.declaration.with_required_default(),
-                read: |section, source| {
-                    if let Some(value) = <$type as $crate::keys::FieldType>::read(source) {
-                        section.$field = value;
-                    }
-                },
-                to_toml: |section| $group::$key.to_toml(&section.$field),
-            },)?)+];
+            const FIELD_KEYS: &[$crate::keys::FieldKey<$section>] = &[$($crate::keys::FieldKey {
+                declaration: &$key.declaration,
+                to_toml: |section| $key.to_toml(&section.$field),
+            }),+];
 
             fn blank() -> $section {
-                $section { $($own: $initial,)* $($($field: $group::$key.default_value(),)?)+ }
+                $blank
+            }
+        }
+
+        impl<R> $crate::keys::ReadBy<R> for $section
+        where
+            $(R: $crate::keys::ReadsKey<$type>,)+
+        {
+            fn read_by(&mut self, reader: &mut R) {
+                $(reader.read_key($key, &mut self.$field);)+
             }
         }
     };

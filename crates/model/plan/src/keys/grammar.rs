@@ -50,7 +50,12 @@ impl Table {
         self.groups.iter().copied().flatten().find(|key| key.name == name)
     }
 
-    /// Whether the table, or one that it includes, has this key.
+    /// Whether the table, or one that it includes, has this very key.
+    pub fn declares(&self, key: &Declaration) -> bool {
+        self.own_key(key.name).is_some_and(|own| own.is(key)) || self.includes.iter().any(|table| table.declares(key))
+    }
+
+    /// Whether the table, or one that it includes, has a key of this name.
     pub fn has_key(&self, name: &str) -> bool {
         self.own_key(name).is_some() || self.includes.iter().any(|included| included.has_key(name))
     }

@@ -8,10 +8,10 @@ mod section;
 mod to_toml;
 mod writer;
 
-pub use self::declaration::{Custom, Declaration, Limit, Rewording, TypedKey};
+pub use self::declaration::{AnyKey, Custom, Declaration, Limit, Rewording, TypedKey};
 pub(crate) use self::declare::declare_keys;
 pub(crate) use self::grammar::{Grammar, grammar};
 pub use self::grammar::{Key, Table, TableForm};
-pub use self::section::{Choice, FieldKey, FieldType, Section, ValueSource};
-pub(crate) use self::to_toml::ToToml;
+pub use self::section::{Choice, FieldKey, ReadBy, ReadsKey, Section};
+pub(crate) use self::to_toml::{ToToml, table};
 pub(crate) use self::writer::Writer;

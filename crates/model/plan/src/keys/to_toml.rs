@@ -5,12 +5,23 @@ use std::collections::BTreeMap;
 use indexmap::IndexMap;
 
 use super::Choice;
-use crate::values::toml::{inline_table, key, quoted, text};
+use crate::values::toml::{inline_table, key, multiline_array, quoted, text};
 use crate::{Bandwidth, Condition, Config, Distribution, Duration, Latency, Range, Rate, Ratio, Size, Value};
 
 /// A value that a plan can have.
 pub(crate) trait ToToml {
+    /// Whether a list of such values has a line for each.
+    const HAS_OWN_LINE: bool = false;
+
     fn to_toml(&self) -> String;
+
+    /// Whether the value says no more than the default of its key.
+    fn is_default(&self, default: &Self) -> bool
+    where
+        Self: PartialEq,
+    {
+        self == default
+    }
 }
 
 /// Implements [`ToToml`] for each type through one function.
@@ -26,13 +37,19 @@ macro_rules! format_with {
 
 format_with!(ToString::to_string: bool, u8, u16, u32, u64, i32);
 format_with!(text: String);
+format_with!(table: IndexMap<String, String>);
 format_with!(quoted: Duration, Rate, Size, Ratio, Bandwidth, Range, Distribution, Condition);
-format_with!(table_of_texts: BTreeMap<String, String>, IndexMap<String, String>);
 
-fn table_of_texts<'a>(table: impl IntoIterator<Item = (&'a String, &'a String)>) -> String {
+pub(crate) fn table<'a, T: ToToml + 'a>(table: impl IntoIterator<Item = (&'a String, &'a T)>) -> String {
     let entries: Vec<String> =
-        table.into_iter().map(|(name, value)| format!("{} = {}", key(name), text(value))).collect();
+        table.into_iter().map(|(name, value)| format!("{} = {}", key(name), value.to_toml())).collect();
     inline_table(&entries)
+}
+
+impl<T: ToToml> ToToml for BTreeMap<String, T> {
+    fn to_toml(&self) -> String {
+        table(self)
+    }
 }
 
 impl<T: Choice> ToToml for T {
@@ -45,12 +62,15 @@ impl<T: Choice> ToToml for T {
 
 impl<T: ToToml> ToToml for Option<T> {
     fn to_toml(&self) -> String {
-        self.as_ref().expect("`None` is the default of its key, which a plan leaves out").to_toml()
+        self.as_ref().expect("`None` is the default of its key, or has a word").to_toml()
     }
 }
 
 impl<T: ToToml> ToToml for Vec<T> {
     fn to_toml(&self) -> String {
+        if T::HAS_OWN_LINE {
+            return multiline_array(self.iter().map(T::to_toml));
+        }
         let elements: Vec<String> = self.iter().map(T::to_toml).collect();
         format!("[{}]", elements.join(", "))
     }
@@ -66,6 +86,11 @@ impl ToToml for Config {
     fn to_toml(&self) -> String {
         let entries: Vec<String> = self.given().map(|(name, value)| format!("{name} = {}", value.to_toml())).collect();
         inline_table(&entries)
+    }
+
+    /// The library has a key of its own.
+    fn is_default(&self, _: &Config) -> bool {
+        self.is_empty()
     }
 }
 

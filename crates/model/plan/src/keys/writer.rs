@@ -2,8 +2,7 @@
 
 use indexmap::IndexMap;
 
-use super::{Custom, Grammar, Section, Table, ToToml, TypedKey};
-use crate::Config;
+use super::{AnyKey, Custom, Grammar, Section, Table, ToToml, TypedKey};
 use crate::values::toml::{self, inline_table};
 
 /// The lines of a plan, or the entries of an inline table. Keys appear in the order of the calls.
@@ -34,13 +33,6 @@ impl Writer {
         self.lines.push(format!("\n[[{}.{key}]]", self.table.path));
     }
 
-    /// Returns the table with this path as an inline table, whose keys `write_keys` writes.
-    pub(crate) fn inline(&self, path: &str, write_keys: impl FnOnce(&mut Writer)) -> String {
-        let mut inner = Writer::new(self.grammar, path);
-        write_keys(&mut inner);
-        inline_table(&inner.lines)
-    }
-
     /// Writes a key, unless it is left out at its default.
     pub(crate) fn key<T: ToToml + PartialEq>(&mut self, key: &TypedKey<T>, value: &T) {
         self.entry(key.name(), key.to_toml(value));
@@ -58,13 +50,6 @@ impl Writer {
         self.entry(key.name(), None);
     }
 
-    /// Writes settings, unless there are none.
-    pub(crate) fn config(&mut self, key: &TypedKey<Config>, config: &Config) {
-        if !config.is_empty() {
-            self.key(key, config);
-        }
-    }
-
     /// Writes a value that is TOML already, if there is one.
     pub(crate) fn literal<T>(&mut self, key: &TypedKey<T>, toml: impl Into<Option<String>>) {
         self.entry(key.name(), toml.into());
@@ -79,11 +64,34 @@ impl Writer {
 
     /// Writes those fields of a struct that are keys of the current table, and have not been written.
     pub(crate) fn fields<S: Section>(&mut self, section: &S) {
+        self.fields_except(section, &[]);
+    }
+
+    /// Like [`Writer::fields`], but leaves these keys to a later call.
+    pub(crate) fn fields_except<S: Section>(&mut self, section: &S, later: &[&dyn AnyKey]) {
         for field in S::FIELD_KEYS {
-            let name = field.declaration.name;
-            if self.table.has_key(name) && !self.done.contains(&name) {
-                self.entry(name, (field.to_toml)(section));
+            let key = field.declaration;
+            let is_later = later.iter().any(|other| other.declaration().is(key));
+            if self.table.declares(key) && !is_later && !self.done.contains(&key.name) {
+                self.entry(key.name, (field.to_toml)(section));
             }
+        }
+    }
+
+    /// Writes a list of tables whose keys all have fields.
+    pub(crate) fn tables<'a, S: Section>(&mut self, path: &str, sections: impl IntoIterator<Item = &'a S>) {
+        for section in sections {
+            self.header(path);
+            self.fields(section);
+        }
+    }
+
+    /// Writes the fields of these keys, in this order.
+    pub(crate) fn keys<S: Section>(&mut self, section: &S, keys: &[&dyn AnyKey]) {
+        for key in keys {
+            let field = S::FIELD_KEYS.iter().find(|field| field.declaration.is(key.declaration()));
+            let field = field.expect("the key has a field in this struct");
+            self.entry(field.declaration.name, (field.to_toml)(section));
         }
     }
 
@@ -93,6 +101,10 @@ impl Writer {
         if let Some(toml) = toml {
             self.lines.push(format!("{name} = {toml}"));
         }
+    }
+
+    pub(crate) fn finish_inline(self) -> String {
+        inline_table(&self.lines)
     }
 
     pub(crate) fn finish(self) -> String {

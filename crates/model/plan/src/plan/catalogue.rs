@@ -6,9 +6,8 @@ use crate::expressions::call::Call;
 use crate::keys::{Grammar, Writer};
 use crate::settings::lookup::find_among;
 use crate::{
-    Allowance, AllowanceRule, Bound, Bounds, Buggify, Duration, EventForm, FaultGroup, FaultType, Flaw, Function,
-    Machines, Mark, NodeGroup, Oracle, Plan, Problem, Releases, Scope, Selector, SelectorForm, Setting, System, Target,
-    Terms,
+    Allowance, AllowanceRule, Bound, Bounds, Buggify, Duration, EventForm, FaultGroup, FaultType, Flaw, Function, Mark,
+    NodeGroup, Oracle, Plan, Problem, Releases, Scope, Selector, SelectorForm, Setting, System, Target, Terms,
 };
 
 /// The names that a scenario can use with one [`System`]. The reader, `odradek explain` and `[chaos]` take them from here.
@@ -60,7 +59,7 @@ pub struct Catalogue {
     /// Each plain port for clients with a customary port of the same protocol over TLS.
     pub(crate) tls_ports: &'static [(u16, u16)],
     /// See [`Plan::node_groups`].
-    pub(crate) node_groups: &'static [fn(&Machines) -> NodeGroup],
+    pub(crate) node_groups: &'static [fn(&Plan) -> NodeGroup],
     /// See [`System::allowance_rules`].
     pub(crate) allowance_rules: &'static [AllowanceRule],
     /// See [`System::signatures`].

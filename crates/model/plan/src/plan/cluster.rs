@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use crate::keys::Section;
 use crate::tables::rabbitmq::definitions::PlanDefinitions;
-use crate::{Cluster, Group, Machines, Plan, Queueing, System, Topic};
+use crate::{Cluster, Group, Machines, Plan, Queueing, Quorum, System, Topic};
 
 impl Cluster {
     fn parts(&self) -> (System, &Machines, Option<&Queueing>) {
@@ -48,6 +48,16 @@ impl Plan {
     /// The cluster's machines, for changing them; `None` without a cluster.
     pub fn machines_mut(&mut self) -> Option<&mut Machines> {
         Some(self.cluster.as_mut()?.parts_mut().0)
+    }
+
+    /// Kafka's ZooKeeper ensemble or controllers. Without Kafka, each count is 0.
+    pub fn quorum(&self) -> Quorum {
+        self.cluster.as_ref().map(Cluster::quorum).unwrap_or_default()
+    }
+
+    /// The ensemble or the controllers, for changing them; `None` without Kafka.
+    pub fn quorum_mut(&mut self) -> Option<&mut Quorum> {
+        self.cluster.as_mut()?.quorum_mut()
     }
 
     /// The queues and the routes to them.

@@ -1,11 +1,11 @@
 //! Lists the tables that a scenario has with every kind of broker. Each system adds its own in its `keys.rs`.
 
 use super::root;
-use crate::fault::step;
+use crate::fault::{self, step};
 use crate::keys::Table;
 use crate::tables::{
-    caller, chaos, container, disk, expect, fault, flow, network, note, original, phases, program, reference, reseed,
-    secret, security, server, service, stub, variant,
+    caller, chaos, container, disk, expect, flow, network, note, original, phases, program, reference, reseed, secret,
+    security, server, service, stub, variant,
 };
 use crate::{Key, System, TableForm};
 

@@ -36,16 +36,6 @@ declare_keys! {
     /// A resolved scenario: what the simulator runs. Same grammar as a scenario, with `seed`.
     #[derive(Clone, Debug, PartialEq)]
     pub struct Plan {
-        /// The scenario's name.
-        pub name: String,
-        /// The purpose of the scenario, in one sentence.
-        pub intent: String,
-        /// The seed of all randomness in the simulated world.
-        pub seed: u64,
-        /// The seed for the order in which ready tasks run.
-        pub schedule_seed: u64,
-        /// The buggify marks that are switched on; see [`crate::BUGGIFY`].
-        pub buggify: Vec<String>,
         /// The brokers, with their topics or queues; `None` for a run of programs alone.
         pub cluster: Option<Cluster>,
         /// The original broker that runs in place of the built-in one, if any.
@@ -95,16 +85,16 @@ declare_keys! {
         /// The version of this grammar; always 1.
         SCHEMA("schema", example = "1"): u64, without_cluster;
         /// The scenario's name: letters, digits, `.`, `_` and `-`.
-        NAME("name", example = r#""mail""#): String, without_cluster;
+        NAME("name", example = r#""mail""#): String, required, without_cluster => name;
         /// The purpose of the scenario, in one sentence.
-        INTENT("intent", example = r#""No acked order is lost.""#): String, without_cluster;
+        INTENT("intent", example = r#""No acked order is lost.""#): String, required, without_cluster => intent;
         /// Rare but legal paths that this run takes often.
-        BUGGIFY("buggify", example = r#"["client/fetches-little"]"#): Vec<String> = Vec::new();
+        BUGGIFY("buggify", example = r#"["client/fetches-little"]"#): Vec<String> = Vec::new() => buggify;
         /// In a plan: the seed of all randomness. A file with a seed is a plan, in which all faults and settings are
         /// already drawn.
-        SEED("seed", example = "1"): u64, without_cluster;
+        SEED("seed", example = "1"): u64, without_cluster => seed;
         /// In a plan: the seed for the order in which ready tasks run.
-        SCHEDULE_SEED("schedule_seed", example = "1"): u64, without_cluster;
+        SCHEDULE_SEED("schedule_seed", example = "1"): u64, without_cluster => schedule_seed;
     }
 }
 
@@ -153,7 +143,7 @@ impl Plan {
     pub fn remove_faults(&mut self) {
         (self.faults, self.reseeds, self.notes, self.buggify) = Default::default();
         self.set_bursts(&[]);
-        (self.original.upgrades, self.control, self.expect.sometimes, self.expect.violation) = Default::default();
+        (self.control, self.expect.sometimes, self.expect.violation) = Default::default();
         self.phases = Phases {
             core: Core::All,
             programs_start: None,
@@ -164,6 +154,18 @@ impl Plan {
             warmups: None,
             ..self.phases
         };
+    }
+
+    /// The first release of the original, then those of the faults' `upgrade_to`, in the order of the faults' ids.
+    pub fn original_releases(&self) -> impl Iterator<Item = &String> {
+        let upgrades = self.faults.iter().filter_map(|fault| Some((&fault.id, fault.upgrade_to.as_ref()?)));
+        self.original.release.iter().chain(BTreeMap::from_iter(upgrades).into_values())
+    }
+
+    /// The value of `original.topic_config`: the [`Topic::original_config`] of each topic that has one, by name.
+    pub fn original_topic_configs(&self) -> BTreeMap<String, BTreeMap<String, String>> {
+        let topics = self.topics().iter().filter(|topic| !topic.original_config.is_empty());
+        topics.map(|topic| (topic.name.clone(), topic.original_config.clone())).collect()
     }
 
     /// Whether a fault creates this topic, which then does not exist at the start.

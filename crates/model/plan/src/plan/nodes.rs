@@ -1,6 +1,6 @@
 //! Lists the nodes of a run: the groups of its cluster, its clients and its stubs.
 
-use crate::{Machines, Plan};
+use crate::Plan;
 
 /// The nodes of a cluster that have one job, such as the brokers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,8 +16,8 @@ pub struct NodeGroup {
 }
 
 impl NodeGroup {
-    pub(crate) fn brokers(cluster: &Machines) -> NodeGroup {
-        NodeGroup { name: "brokers", stem: "broker", count: cluster.brokers, alias: None }
+    pub(crate) fn brokers(plan: &Plan) -> NodeGroup {
+        NodeGroup { name: "brokers", stem: "broker", count: plan.machines().brokers, alias: None }
     }
 
     /// The names of the nodes, which are numbered from 1.
@@ -30,7 +30,7 @@ impl Plan {
     /// The groups of the cluster's nodes: the brokers, then any metadata nodes or store. None without a cluster.
     pub fn node_groups(&self) -> impl Iterator<Item = NodeGroup> {
         let groups = if self.has_cluster() { self.system().catalogue().node_groups } else { &[] };
-        groups.iter().map(|group| group(self.machines()))
+        groups.iter().map(|group| group(self))
     }
 
     /// The names of all nodes: brokers, metadata nodes or the store, clients in the scenario's order, then stubs.

@@ -15,14 +15,6 @@ declare_keys! {
         pub weights: BTreeMap<String, u32>,
         /// Settings that are drawn: path to range, as written.
         pub vary: BTreeMap<String, String>,
-        /// The families of settings that are drawn where the scenario gives no value.
-        pub swarm: Vec<String>,
-        /// Whether buggify marks are switched on; see [`crate::BUGGIFY`].
-        pub buggify: bool,
-        /// Whether holds are drawn evenly over all APIs that the plan uses: `holds = "all"`.
-        pub holds_all_apis: bool,
-        /// Whether some outages outlast the timeouts and overlap: `outages = "long"`.
-        pub long_outages: bool,
     }
 
     /// The keys of the table.
@@ -41,11 +33,11 @@ declare_keys! {
         VARY("vary", example = r#"{ "topic.orders.config.min.insync.replicas" = "1..2" }"#): Custom, without_cluster;
         /// Families of settings that each seed draws where the scenario gives no value. Kafka has `topology`,
         /// `timeouts`, `snapshots`, `clients`, `counters`, `thresholds` and `errors`. Default: none.
-        SWARM("swarm", example = r#"["timeouts"]"#): Vec<String>;
+        SWARM("swarm", example = r#"["timeouts"]"#): Vec<String> = Vec::new() => swarm;
         /// Whether disk faults may destroy every copy; then only safety is checked, not liveness.
         UNRESTRICTED("unrestricted", example = "true"): bool = false => unrestricted;
         /// Whether each seed draws buggify marks, which enable rare paths; default: true.
-        BUGGIFY("buggify", example = "false"): bool = true;
+        BUGGIFY("buggify", example = "false"): bool = true => buggify;
         /// Whether all brokers, or the whole ensemble, may lose power at once.
         CORRELATED("correlated", example = "true"): bool = false => correlated;
         /// The share of faults that fire right after a protocol event of a drawn kind, mostly on its `emitter`;
@@ -53,7 +45,8 @@ declare_keys! {
         AT_EVENTS("at_events", example = r#""40%""#): Ratio = Ratio(0), without_cluster => at_events;
         /// The APIs whose frames a drawn `hold` delays: "common", the default, or "all" that the cluster and its
         /// clients use, evenly.
-        HOLDS("holds", example = r#""all""#): Custom;
+        HOLDS("holds", example = r#""all""#):
+            bool = false, only_words(&[("common", false), ("all", true)]) => holds_all_apis;
         /// The share of seeds whose faults all fire at requests of the programs, and act on the program or on that
         /// request's `peer`. `weights`, `kinds` and `gap` do not apply to them; default: 0%.
         AT_STEPS("at_steps", example = r#""50%""#): Ratio = Ratio(0), without_cluster => at_steps;
@@ -65,6 +58,7 @@ declare_keys! {
         FOLLOW_UPS("follow_ups", example = r#""50%""#): Ratio = Ratio(0) => follow_ups;
         /// "short", the default, or "long": some outages outlast the timeouts, further faults hit the nodes that take
         /// over, and operators act meanwhile.
-        OUTAGES("outages", example = r#""long""#): Custom;
+        OUTAGES("outages", example = r#""long""#):
+            bool = false, only_words(&[("short", false), ("long", true)]) => long_outages;
     }
 }

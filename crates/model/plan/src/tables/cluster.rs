@@ -2,7 +2,7 @@
 
 use super::rabbitmq::definitions::PlanDefinitions;
 use crate::keys::{Custom, declare_keys};
-use crate::{Alias, Config, Duration, Group, Queueing, Scope, Topic};
+use crate::{Alias, Config, Duration, Group, Queueing, Quorum, Scope, Topic};
 
 /// The brokers of a run, with the topics or queues that the scenario declares on them.
 #[derive(Clone, Debug, PartialEq)]
@@ -11,6 +11,8 @@ pub enum Cluster {
     Kafka {
         /// The table `[cluster]`.
         machines: Machines,
+        /// The keys of `[cluster]` that choose between ZooKeeper and controllers.
+        quorum: Quorum,
         /// The declared topics, in file order.
         topics: Vec<Topic>,
         /// The groups that have settings, in file order.
@@ -38,22 +40,6 @@ declare_keys! {
     /// The machines and their settings.
     #[derive(Clone, Debug, PartialEq)]
     pub struct Machines {
-        /// The number of brokers: `broker-1` to `broker-N`.
-        pub brokers: u32,
-        /// The number of ensemble members: `zk-1` to `zk-N`; 0 in a KRaft cluster.
-        pub zookeepers: u32,
-        /// The number of KRaft controllers: `controller-1` to `controller-N`; 0 in a ZooKeeper cluster.
-        pub controllers: u32,
-        /// Whether the first brokers are the controllers (`process.roles=broker,controller`).
-        pub combined: bool,
-        /// Names of the flaws that are switched on; see [`crate::FLAWS`].
-        pub flaws: Vec<String>,
-        /// Settings of all brokers and ensemble members.
-        pub config: Config = Config::new(Scope::Cluster),
-        /// The delay before a supervisor restarts a broker that exited; `None` if there is no supervisor.
-        pub restart: Option<Duration> = Some(Machines::RESTART),
-        /// The host names that lead to the brokers as `localhost` does.
-        pub aliases: Vec<Alias>,
         /// Per-broker racks and settings.
         pub overrides: Vec<BrokerOverride>,
     }
@@ -63,16 +49,7 @@ declare_keys! {
         /// The kind of broker: "kafka", the default, "rabbitmq" or "activemq", which have other tables and keys.
         SYSTEM("system", example = r#""kafka""#): Custom;
         /// The number of brokers: broker-1, broker-2 and so on.
-        BROKERS("brokers", example = "3"): u32;
-    }
-
-    /// The keys that only Kafka has.
-    pub mod kafka {
-        /// The number of members of the ZooKeeper ensemble: zk-1, zk-2 and so on.
-        ZOOKEEPERS("zookeepers", example = "3"): u32;
-        /// The number of KRaft controllers, instead of a ZooKeeper ensemble: controller-1 and so on. With "combined"
-        /// the first three brokers are the controllers, or all if there are fewer. 0 selects ZooKeeper.
-        CONTROLLERS("controllers", example = "3"): u32;
+        BROKERS("brokers", example = "3"): u32 => brokers;
     }
 
     /// The keys that only RabbitMQ has.
@@ -90,16 +67,18 @@ declare_keys! {
     pub mod keys {
         /// The delay before a supervisor restarts a broker that exited, for example because its previous session has
         /// not expired; or "never". Default: 2s.
-        RESTART("restart", example = r#""2s""#): Custom;
+        RESTART("restart", example = r#""2s""#):
+            Option<Duration> = Some(Machines::RESTART), or_words(&[("never", None)]) => restart;
         /// Host names, as HOST or HOST:PORT, that lead programs to the brokers as `localhost` does.
-        ALIASES("aliases", example = r#"["kafka:29092"]"#): Vec<String> = Vec::new();
+        ALIASES("aliases", example = r#"["kafka:29092"]"#): Vec<Alias> = Vec::new() => aliases;
         /// Whether programs must use TLS to reach the brokers. `{ca}` and `{truststore}` name the files with the
         /// certificate authority. Default: false.
         TLS("tls", example = "true"): bool = false => tls;
         /// Settings of all brokers and of the ensemble.
-        CONFIG("config", example = r#"{ replica.lag.time.max.ms = "10s" }"#): Config;
+        CONFIG("config", example = r#"{ replica.lag.time.max.ms = "10s" }"#):
+            Config = Config::new(Scope::Cluster) => config;
         /// Historical bugs that are switched on.
-        FLAWS("flaws", example = r#"["hw-truncation-loss"]"#): Vec<String> = Vec::new();
+        FLAWS("flaws", example = r#"["hw-truncation-loss"]"#): Vec<String> = Vec::new() => flaws;
         /// The racks and settings of single brokers; also written [[cluster.broker]].
         BROKER("broker", example = r#"[{ id = 1, rack = "a" }, { id = 2, rack = "b" }, { id = 3, rack = "c" }]"#):
             Custom;
@@ -109,19 +88,15 @@ declare_keys! {
 declare_keys! {
     /// The rack and settings of a single broker.
     #[derive(Clone, Debug, PartialEq)]
-    pub struct BrokerOverride {
-        /// The broker's id, from 1.
-        pub id: u32,
-        /// Settings that override the cluster's.
-        pub config: Config = Config::new(Scope::Broker),
-    }
+    pub struct BrokerOverride {}
 
     /// The keys that `[[cluster.broker]]` has with every kind of broker.
     pub mod broker {
         /// The broker's id, from 1.
-        ID("id", example = "2"): u32;
+        ID("id", example = "2"): u32, required => id;
         /// Settings that override the cluster's for this broker.
-        CONFIG("config", example = "{ log.flush.interval.messages = 1 }"): Config;
+        CONFIG("config", example = "{ log.flush.interval.messages = 1 }"):
+            Config = Config::new(Scope::Broker) => config;
     }
 
     /// The keys that it has only with Kafka.
@@ -132,26 +107,7 @@ declare_keys! {
     }
 }
 
-/// The nodes that store a cluster's metadata: the ZooKeeper ensemble or the KRaft controllers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct MetadataNodes {
-    /// The selector for all of them: `zookeepers` or `controllers`.
-    pub group: &'static str,
-    /// The prefix of their node names, such as `zk` in `zk-1`.
-    pub stem: &'static str,
-    /// The number of nodes.
-    pub count: u32,
-}
-
 impl Machines {
-    /// The value of `controllers` that selects combined mode.
-    pub const COMBINED: &str = "combined";
-
-    /// The number of brokers that are also controllers in combined mode: the first three, or all if there are fewer.
-    pub fn controllers_among(brokers: u32) -> u32 {
-        brokers.min(3)
-    }
-
     /// Whether brokers behave like this version of Kafka or a later one, by `inter.broker.protocol.version`.
     pub fn is_at_least(&self, major: u32, minor: u32) -> bool {
         Machines::has_version(&self.config, major, minor)
@@ -161,15 +117,6 @@ impl Machines {
     pub(crate) fn has_version(config: &Config, major: u32, minor: u32) -> bool {
         let version = config.text("inter.broker.protocol.version").unwrap_or_default();
         version.split('.').filter_map(|part| part.parse::<u32>().ok()).ge([major, minor])
-    }
-
-    /// The members of the ZooKeeper ensemble, or KRaft's controllers. A queue broker has none.
-    pub fn metadata_nodes(&self) -> MetadataNodes {
-        match self.controllers {
-            0 => MetadataNodes { group: "zookeepers", stem: "zk", count: self.zookeepers },
-            count if self.combined => MetadataNodes { group: "controllers", stem: "broker", count },
-            count => MetadataNodes { group: "controllers", stem: "controller", count },
-        }
     }
 
     /// The default of [`Machines::restart`].

@@ -1,5 +1,6 @@
 //! The tables `[[consumer]]` and `[[processor]]`. A queue broker has its further keys in `queue/subscriber.rs`.
 
+use super::queue::subscriber;
 use crate::keys::{Choice, declare_keys};
 use crate::{ActiveMqClient, CommitOffset, Config, Duration, FailurePolicy, Program, Receiver, Scope, Subscriber};
 
@@ -14,25 +15,19 @@ declare_keys! {
         /// The user's program that runs in place of the built-in client.
         pub program: Option<Program>,
         /// The consumer group or share group. Without one, each node reads every partition.
-        pub group: Option<String>,
+        pub group: Option<String> => processor::GROUP,
         /// Whether `group` is a share group.
         pub is_share: bool,
         /// The topics or queues to read. With `pattern`, the scenario's topics that match it.
-        pub topics: Vec<String>,
-        /// The subscription pattern, in which `.*` matches any text.
-        pub pattern: Option<String>,
-        /// The regular expression that the coordinator matches. `topics` are the declared ones that match.
-        pub regex: Option<String>,
+        pub topics: Vec<String> => kafka_source::TOPICS | processor::FROM | subscriber::source::QUEUES,
         /// The records on which processing fails, and the reaction.
         pub failures: FailurePolicy,
-        /// The point at which offsets are committed.
-        pub commit: Commit,
         /// The delay before a supervisor restarts a process that exited, such as a fenced static member; `None` for never.
-        pub restart: Option<Duration>,
+        pub restart: Option<Duration> => kafka::RESTART | processor::RESTART | subscriber::keys::RESTART,
         /// The output, if the service is a processor.
         pub output: Option<Output>,
         /// The settings of Kafka's consumer.
-        pub config: Config = Config::new(Scope::Consumer),
+        pub config: Config = Config::new(Scope::Consumer) => kafka::CONFIG | processor::CONSUMER,
         /// The way in which it consumes from a queue broker; `None` on Kafka.
         pub subscriber: Option<Subscriber>,
         /// The client library on ActiveMQ.
@@ -51,10 +46,10 @@ declare_keys! {
         /// The topics to read.
         TOPICS("topics", example = r#"["orders"]"#): Vec<String> = Vec::new(), for_programs;
         /// The subscription pattern of a group member. Also matches topics that are created later.
-        PATTERN("pattern", example = r#""orders.*""#): String, for_programs;
+        PATTERN("pattern", example = r#""orders.*""#): Option<String> = None, for_programs => pattern;
         /// Instead of `pattern`, with the consumer protocol: a regular expression that the coordinator matches against
         /// whole topic names.
-        REGEX("regex", example = r#""orders|refunds""#): String, for_programs;
+        REGEX("regex", example = r#""orders|refunds""#): Option<String> = None, for_programs => regex;
     }
 
     /// The keys of consumers and processors, on any kind of broker.
@@ -68,7 +63,7 @@ declare_keys! {
         /// The point at which a group member commits: `after-processing`, `before-processing` or `auto` (see
         /// scenarios/commit-modes.toml). A share consumer acknowledges `after-processing`, or with `auto` in its next
         /// fetch.
-        COMMIT("commit", example = r#""after-processing""#): Commit;
+        COMMIT("commit", example = r#""after-processing""#): Commit => commit;
         /// The offset that the service commits: "position", the default, or "last-record", the offset after its last
         /// record. The latter leaves a lag of 1 before a transaction marker.
         COMMIT_OFFSET("commit_offset", example = r#""last-record""#):
@@ -78,9 +73,9 @@ declare_keys! {
         RENEW_EVERY("renew_every", example = r#""10s""#): Option<Duration> = None, delay => renew_every;
         /// The delay before a process that exited, such as a fenced static member, is restarted; default: never, and 1s
         /// with on_failure = "crash".
-        RESTART("restart", example = r#""5s""#): Duration, for_programs;
+        RESTART("restart", example = r#""5s""#): Option<Duration> = None, for_programs;
         /// Settings of Kafka's consumer.
-        CONFIG("config", example = r#"{ auto.offset.reset = "earliest" }"#): Config;
+        CONFIG("config", example = r#"{ auto.offset.reset = "earliest" }"#): Config = Config::new(Scope::Consumer);
     }
 }
 
@@ -97,29 +92,25 @@ impl Consumer {
 declare_keys! {
     /// The output of a processor: one record for each input record.
     #[derive(Clone, Debug, PartialEq)]
-    pub struct Output {
-        /// The topic to write to.
-        pub to: String,
-        /// The settings of the processor's producer.
-        pub config: Config = Config::new(Scope::Producer),
-    }
+    pub struct Output {}
 
     /// The keys that only `[[processor]]` has.
     pub mod processor {
         /// The consumer group.
-        GROUP("group", example = r#""billing""#): String, for_programs;
+        GROUP("group", example = r#""billing""#): Option<String> = None, for_programs;
         /// The topics to read.
-        FROM("from", example = r#"["orders"]"#): Vec<String>, for_programs;
+        FROM("from", example = r#"["orders"]"#): Vec<String>, required, for_programs;
         /// The topic to write to.
-        TO("to", example = r#""invoices""#): String, for_programs;
+        TO("to", example = r#""invoices""#): String, required, for_programs => to;
         /// Whether the processor uses transactions, which commit its output and its consumed offsets atomically.
         EXACTLY_ONCE("exactly_once", example = "true"): bool = false, always => exactly_once;
         /// The delay before a process that exited, such as a fenced one, is restarted; default: 1s.
-        RESTART("restart", example = r#""1s""#): Duration = Consumer::RESTART, always, for_programs;
+        RESTART("restart", example = r#""1s""#): Option<Duration> = Some(Consumer::RESTART), always, for_programs;
         /// Settings of the processor's consumer. With `exactly_once`, `isolation.level` defaults to read_committed.
-        CONSUMER("consumer", example = r#"{ auto.offset.reset = "earliest" }"#): Config;
+        CONSUMER("consumer", example = r#"{ auto.offset.reset = "earliest" }"#): Config = Config::new(Scope::Consumer);
         /// Settings of the processor's producer. `transactional.id` defaults to the node's name.
-        PRODUCER("producer", example = r#"{ transaction.timeout.ms = "10s" }"#): Config;
+        PRODUCER("producer", example = r#"{ transaction.timeout.ms = "10s" }"#):
+            Config = Config::new(Scope::Producer) => config;
     }
 }
 

@@ -11,23 +11,18 @@ const REAL_TIME_SIGNALS: [i32; 2] = [34, 64];
 declare_keys! {
     /// The image of a [`Program`](crate::Program), and the settings that replace the image's own.
     #[derive(Clone, Debug, PartialEq)]
-    pub struct Container {
-        /// A tag, a digest, or the path of an OCI layout or an archive, which starts at the program's `dir`.
-        pub image: String,
-        /// The words before the program's `command`, with placeholders.
-        pub entrypoint: Option<Vec<String>>,
-    }
+    pub struct Container {}
 
     /// The keys of a program or a server with `image`.
     pub mod keys {
         /// The container image: a tag, or the path of an OCI layout or of a file of `docker save`, relative to `dir`.
         /// `command` then replaces the image's `CMD`.
-        IMAGE("image", example = r#""shop:1.4""#): String;
+        IMAGE("image", example = r#""shop:1.4""#): String => image;
         /// The digest that the image's configuration must have. The plan of a run records it.
         DIGEST("digest", example = r#""sha256:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08""#):
             Option<String> = None => digest;
         /// Replaces the image's `ENTRYPOINT`, and removes its `CMD`.
-        ENTRYPOINT("entrypoint", example = r#"["/bin/sh", "-c"]"#): Vec<String>;
+        ENTRYPOINT("entrypoint", example = r#"["/bin/sh", "-c"]"#): Option<Vec<String>> = None => entrypoint;
         /// Replaces the image's `USER`.
         RUN_AS("run_as", example = r#""1000:1000""#): Option<String> = None => run_as;
         /// Replaces the image's `WORKDIR`.

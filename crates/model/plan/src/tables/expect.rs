@@ -1,55 +1,42 @@
 //! The table `[expect]`.
 
+use indexmap::IndexMap;
+
+use super::input::Schema;
 use crate::keys::{Custom, declare_keys};
 use crate::{Condition, Duration, Flow, Oracle, Reference};
 
 declare_keys! {
     /// The expectations by which a run passes or fails.
     #[derive(Clone, Debug, PartialEq)]
-    pub struct Expect {
-        /// `default`, slugs of oracles, and `-slug` to leave one out; see [`Expect::oracles`].
-        pub always: Vec<String> = keys::ALWAYS.default_value(),
-        /// Conditions that must never hold.
-        pub never: Vec<Condition>,
-        /// Marks that a sweep should reach.
-        pub sometimes: Vec<String>,
-        /// Anomalies that this configuration legally permits.
-        pub allow: Vec<String>,
-        /// Conditions that must hold in the end.
-        pub eventually: Vec<Eventually>,
-        /// Violations that must all occur; any other fails the run.
-        pub violation: Vec<String>,
-        /// The outputs that each input must have.
-        pub flows: Vec<Flow>,
-        /// The comparison with an undisturbed run, if there is one.
-        pub reference: Option<Reference>,
-        /// The schemas of bodies without a registry, by the name of their topic, queue or fact.
-        pub schemas: indexmap::IndexMap<String, crate::input::Schema>,
-    }
+    pub struct Expect {}
 
     /// The keys of the table.
     pub mod keys {
         /// The oracles that check the run: "default" is all of them, a name adds one, "-name" removes one. A list with
         /// only removals starts from "default". `flows` and `never` are checked in any case.
-        ALWAYS("always", example = r#"["default"]"#): Vec<String> = vec!["default".to_owned()], always, without_cluster;
+        ALWAYS("always", example = r#"["default"]"#):
+            Vec<String> = vec!["default".to_owned()], always, without_cluster => always;
         /// Conditions that must not be true at any moment. `orders/*` means any partition here.
         NEVER("never", example = r#"["blocked(orders) > 30s", "send-failed"]"#):
-            Vec<Condition> = Vec::new(), always, without_cluster;
+            Vec<Condition> = Vec::new(), always, without_cluster => never;
         /// Marks that a sweep should reach.
-        SOMETIMES("sometimes", example = r#"["leader-changed"]"#): Vec<String> = Vec::new(), always;
+        SOMETIMES("sometimes", example = r#"["leader-changed"]"#): Vec<String> = Vec::new(), always => sometimes;
         /// Anomalies that this configuration legally permits. Each entry is an anomaly, an oracle, or a prefix of a
         /// violation's signature.
-        ALLOW("allow", example = r#"["redelivery"]"#): Vec<String> = Vec::new(), always, without_cluster;
+        ALLOW("allow", example = r#"["redelivery"]"#): Vec<String> = Vec::new(), always, without_cluster => allow;
         /// Conditions that must become true after healing.
         EVENTUALLY("eventually", example = r#"[{ that = "isr(orders/*) == 3", within = "30s" }]"#):
-            Custom, without_cluster;
+            Vec<Eventually> = Vec::new(), always, without_cluster => eventually;
         /// Violations that must all be found, each named by its oracle or as "flow"; any other fails the run.
-        VIOLATION("violation", example = r#"["lost-write"]"#): Vec<String> = Vec::new(), always, without_cluster;
+        VIOLATION("violation", example = r#"["lost-write"]"#):
+            Vec<String> = Vec::new(), always, without_cluster => violation;
         /// Whether `odradek test` also runs `sweep --crash-points`, and keeps its table as a snapshot. With "quick" it
         /// tries only the likeliest cells, and keeps the steps. Other commands do not read this key; default: false.
         CRASH_POINTS("crash_points", example = r#""quick""#): Custom, without_cluster;
         /// The outputs that each input must have.
-        FLOWS("flows", example = r#"[{ from = "orders", to = "invoices", by = "key" }]"#): Custom, without_cluster;
+        FLOWS("flows", example = r#"[{ from = "orders", to = "invoices", by = "key" }]"#):
+            Vec<Flow> = Vec::new(), without_cluster => flows;
         /// The effects of an input that no check covers. Each result lists them in a warning; `odradek new --learn`
         /// writes them.
         UNCHECKED("unchecked", example = r#"["a repeated mail"]"#):
@@ -68,33 +55,32 @@ declare_keys! {
             Vec<String> = Vec::new(), without_cluster => undecided;
         /// With programs and `flows`: compares the rows, messages and requests of each input with those in a run without
         /// faults, which gets one input at a time.
-        REFERENCE("reference", example = r#"{ except = ["db.orders: attempts"] }"#): Custom, without_cluster;
+        REFERENCE("reference", example = r#"{ except = ["db.orders: attempts"] }"#):
+            Option<Reference> = None, without_cluster => reference;
         /// The `.proto` or `.avsc` file with which flows read the bodies in a topic or a queue, or those of the requests
         /// that are a stub's fact, if no registry has their schema. `{ file = "...", message = "..." }` chooses a message.
-        SCHEMAS("schemas", example = r#"{ invoices = "invoice.proto" }"#): Custom, without_cluster;
+        SCHEMAS("schemas", example = r#"{ invoices = "invoice.proto" }"#):
+            IndexMap<String, Schema> = IndexMap::new(), without_cluster => schemas;
         /// Whether a table of crash points has a run with `phases.odd_inputs`; default: false.
         ODD_INPUTS("odd_inputs", example = "true"): bool = false, without_cluster => odd_inputs;
         /// The most by which the connections or the threads of a program may have grown at the end of a run. A table of
         /// crash points then has a run with more inputs than this; default: no limit.
         MAX_GROWTH("max_growth", example = "250"): Option<u32> = None, range(1, 10_000), without_cluster => max_growth;
     }
+}
+
+declare_keys! {
+    /// A condition that must become true during settle.
+    #[derive(Clone, Debug, PartialEq)]
+    pub struct Eventually {}
 
     /// The keys of an entry of `eventually`.
     pub mod eventually {
         /// The condition that must become true.
-        THAT("that", example = r#""lag(mail) == 0""#): Condition;
+        THAT("that", example = r#""lag(mail) == 0""#): Condition = Condition::All(Vec::new()), required => that;
         /// The deadline, from the start of settle.
-        WITHIN("within", example = r#""30s""#): Duration;
+        WITHIN("within", example = r#""30s""#): Duration, required => within;
     }
-}
-
-/// A condition that must become true during settle.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Eventually {
-    /// The condition to wait for.
-    pub that: Condition,
-    /// The deadline, from the start of settle.
-    pub within: Duration,
 }
 
 impl Expect {

@@ -3,24 +3,6 @@
 use crate::keys::{Custom, TypedKey, declare_keys};
 use crate::{Duration, Failures};
 
-/// The records on which a consumer fails, and the steps that follow: retries in place, retry stages, then the reaction.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct FailurePolicy {
-    /// The records on which processing fails.
-    pub fails: Failures,
-    /// The time for which a record keeps failing after its first failure; [`Duration::NEVER`] for ever. With a time, a
-    /// share is drawn once for each record. Without one, it is drawn for each attempt, and listed records always fail.
-    pub fails_for: Option<Duration>,
-    /// The number of further attempts in place, during which later records wait.
-    pub retries: u32,
-    /// The pause before each attempt in place.
-    pub backoff: Duration,
-    /// The topics or queues through which a record passes once its attempts in place have failed.
-    pub retry_stages: Vec<RetryStage>,
-    /// The reaction once all retries have failed.
-    pub on_failure: Reaction,
-}
-
 /// A topic or queue from which a consumer tries a failed record again.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RetryStage {
@@ -107,18 +89,28 @@ impl Source {
 }
 
 declare_keys! {
+    /// The records on which a consumer fails, and the steps that follow: retries in place, retry stages, then the reaction.
+    #[derive(Clone, Debug, Default, PartialEq, Eq)]
+    pub struct FailurePolicy {
+        /// The topics or queues through which a record passes once its attempts in place have failed.
+        pub retry_stages: Vec<RetryStage>,
+        /// The reaction once all retries have failed.
+        pub on_failure: Reaction,
+    }
+
     /// The keys of consumers and processors, on any kind of broker.
     pub mod keys {
         /// The records on which processing fails: a share such as "5%", drawn for each attempt, or the numbers of
         /// records that always fail. Each producer node counts from 0.
-        FAILS("fails", example = "[17, 40]"): Failures = Failures::Never;
+        FAILS("fails", example = "[17, 40]"): Failures = Failures::Never => fails;
         /// The time for which a record keeps failing after its first failure, or "ever". With this key, a share in
         /// `fails` is drawn once for each record.
-        FAILS_FOR("fails_for", example = r#""20s""#): Duration, delay;
+        FAILS_FOR("fails_for", example = r#""20s""#):
+            Option<Duration> = None, delay, or_words(&[("ever", Some(Duration::NEVER))]) => fails_for;
         /// The number of further attempts in place, during which later records wait; default: 0.
-        RETRIES("retries", example = "2"): u32 = 0;
+        RETRIES("retries", example = "2"): u32 = 0 => retries;
         /// The pause before each attempt in place; default: 0s, and 1s with on_failure = "retry".
-        BACKOFF("backoff", example = r#""1s""#): Duration, delay;
+        BACKOFF("backoff", example = r#""1s""#): Duration = Duration::ZERO, delay => backoff;
         /// The reaction once all retries have failed: "crash", the default; "skip"; "retry" in place for ever;
         /// "dead-letter"; or "spring", which is 9 retries and then "skip", as in Spring Kafka's DefaultErrorHandler. A
         /// share consumer also has "requeue", its default, and "reject".

@@ -11,7 +11,6 @@ pub mod disk;
 pub mod endpoint;
 pub mod expect;
 pub mod failures;
-pub mod fault;
 pub mod flow;
 pub mod input;
 pub mod kafka;

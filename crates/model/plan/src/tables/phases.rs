@@ -7,8 +7,6 @@ declare_keys! {
     /// The duration of each phase of a run, and the timing of its inputs and programs.
     #[derive(Clone, Debug, PartialEq)]
     pub struct Phases {
-        /// The recovery phase. Faults are healed at its start, and liveness deadlines run.
-        pub settle: Duration = keys::SETTLE.default_value(),
         /// The nodes that are healed when settle begins; never [`Core::Random`] in a plan.
         pub core: Core,
     }
@@ -21,7 +19,7 @@ declare_keys! {
         CHAOS("chaos", example = r#""60s""#): Duration = Duration::from_secs(60), always => chaos;
         /// All faults are healed and all nodes restarted at the start of this phase, and producers stop halfway
         /// through; default: 60s.
-        SETTLE("settle", example = r#""60s""#): Duration = Duration::from_secs(60), always;
+        SETTLE("settle", example = r#""60s""#): Duration = Duration::from_secs(60), always => settle;
         /// With programs: producers stop after 5s of settle if they and the callers have recovered and no `eventually`
         /// is open, and the run ends once all brokers have rejoined, no message waits, and no program has worked for
         /// 3s. A service that waits longer before a retry then fails; default: false.

@@ -3,6 +3,7 @@
 use indexmap::IndexMap;
 
 use super::input::{Format, Input};
+use super::queue::publisher;
 use crate::keys::{Custom, declare_keys};
 use crate::{ActiveMqClient, Burst, Config, Duration, Program, Publisher, Rate, Ratio, Scope, Size};
 
@@ -17,15 +18,7 @@ declare_keys! {
         /// The user's program that runs in place of the built-in client.
         pub program: Option<Program>,
         /// The topic to write to, or the queue or exchange. With `direct`, the name of the called service.
-        pub topic: String,
-        /// The consumer to call directly, without a broker, as a baseline for comparison.
-        pub direct: Option<String>,
-        /// The rate at which each node sends records, with constant spacing.
-        pub rate: Rate = Rate::LOWEST,
-        /// The records that each node sends in addition to its rate, in time order.
-        pub bursts: Vec<Burst>,
-        /// The template of a key: `{k}` is its number, below `keys`.
-        pub key: String,
+        pub topic: String => kafka_destination::TOPIC,
         /// The content of the values.
         pub payload: Payload = Payload::Bytes(workload::VALUE.default_value()),
         /// The typed fields, samples, formats and properties, if there are any.
@@ -33,9 +26,7 @@ declare_keys! {
         /// `None` if the producer is not transactional.
         pub transactions: Option<Transactions>,
         /// Whether the service sends a record again after Kafka's producer reported it as failed.
-        pub resends: bool,
-        /// The settings of Kafka's producer.
-        pub config: Config = Config::new(Scope::Producer),
+        pub resends: bool => kafka::RESENDS | publisher::keys::RESENDS,
         /// The way in which it publishes to a queue broker; `None` on Kafka.
         pub publisher: Option<Publisher>,
         /// The client library on ActiveMQ.
@@ -45,22 +36,22 @@ declare_keys! {
     /// The place to which a producer of Kafka writes.
     pub mod kafka_destination {
         /// The topic to write to.
-        TOPIC("topic", example = r#""orders""#): String, for_programs;
+        TOPIC("topic", example = r#""orders""#): String = String::new(), for_programs;
         /// The consumer to call directly for each record, without a broker.
-        DIRECT("direct", example = r#""mail-service""#): String;
+        DIRECT("direct", example = r#""mail-service""#): Option<String> = None => direct;
     }
 
     /// The records that a producer sends, on any kind of broker.
     pub mod workload {
         /// The rate at which each node sends records.
-        RATE("rate", example = r#""20/s""#): Rate;
+        RATE("rate", example = r#""20/s""#): Rate = Rate::LOWEST, always => rate;
         /// In addition to `rate`, each node sends `count` at once, as fast as its client takes them. `at` counts from
         /// the start of chaos, as for a fault; default: 0s.
-        BURSTS("bursts", example = r#"[{ at = "5s", count = 1000 }]"#): Custom;
+        BURSTS("bursts", example = r#"[{ at = "5s", count = 1000 }]"#): Vec<Burst> = Vec::new() => bursts;
         /// The number of distinct keys, or 0 for records without a key; default: 64.
         KEYS("keys", example = "16"): u32 = 64, always => keys;
         /// The template of a key.
-        KEY("key", example = r#""member-{k}""#): String;
+        KEY("key", example = r#""member-{k}""#): String => key;
         /// The size of a value, as an alternative to `template` or `fields`; default: 100B.
         VALUE("value", example = r#""100B""#): Size = Size(100), always;
         /// The template of a value.
@@ -101,17 +92,19 @@ declare_keys! {
         /// default: false.
         RESENDS("resends", example = "true"): bool = false;
         /// Settings of Kafka's producer.
-        CONFIG("config", example = r#"{ acks = "all" }"#): Config;
+        CONFIG("config", example = r#"{ acks = "all" }"#): Config = Config::new(Scope::Producer) => config;
     }
 }
 
-/// The transaction pattern of a producer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Transactions {
-    /// The number of records per transaction.
-    pub records: u32,
-    /// The share of transactions that the producer aborts on purpose.
-    pub aborted: Ratio,
+declare_keys! {
+    /// The transaction pattern of a producer.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub struct Transactions {
+        /// The number of records per transaction.
+        pub records: u32 => kafka::TRANSACTION,
+        /// The share of transactions that the producer aborts on purpose.
+        pub aborted: Ratio = Ratio(0) => kafka::ABORTS,
+    }
 }
 
 /// The content of a producer's values. In templates, `{n}` is the record's number at its node (from 0), `{key}` its

@@ -6,82 +6,60 @@ use super::container::Container;
 use crate::keys::{Section, declare_keys};
 use crate::{Alias, Duration};
 
+/// The source of each volume, by its target; `None` for an empty folder.
+pub type Volumes = IndexMap<String, Option<String>>;
+
 declare_keys! {
     /// An unmodified program that is a [`Service`](crate::Service), or runs in place of a built-in producer, consumer or processor.
     #[derive(Clone, Debug, PartialEq)]
     pub struct Program {
         /// The name of the service, producer, consumer or server that has the program.
         pub service: String,
-        /// The program and its arguments, with placeholders.
-        pub command: Vec<String>,
-        /// The environment variables in addition to the default ones, with placeholders.
-        pub env: IndexMap<String, String>,
-        /// The folder with the program's files. A relative one is relative to the file that holds the scenario or the plan.
-        pub dir: String,
-        /// The regular expression for each kind of fact. Its first group is the id of the fact that a line of output reports.
-        pub facts: IndexMap<String, String>,
-        /// The delay before a program that has exited is started again.
-        pub restart: Duration = Program::RESTART,
-        /// The hash of each of the program's files at the time of a run, by path. Only the plan in a run's folder has them.
-        pub hashes: IndexMap<String, String>,
-        /// The TCP port on which the program must listen.
-        pub port: Option<u16>,
-        /// The host names besides those of its service and its nodes.
-        pub aliases: Vec<Alias>,
-        /// The only folders in which the program changes the host's files, absolute or relative to `dir`.
-        pub shared_folders: Vec<String>,
-        /// The paths at which the program does not see the host's files. Each leads to its source, or is an empty folder.
-        /// Both are absolute or relative to `dir`.
-        pub volumes: IndexMap<String, Option<String>>,
         /// The image from which the program runs. `command` then replaces the image's `CMD` unless it is empty.
         pub container: Option<Container>,
-        /// A command that succeeds on the program's node once that is ready, with placeholders. Empty for none.
-        pub health: Vec<String>,
-        /// The paths of the files whose lines are facts at the end of a run, by the fact's name.
-        pub files: IndexMap<String, String>,
-        /// The paths at which the program sees the volumes that it shares with others, by the volume's name.
-        pub shared_volumes: IndexMap<String, String>,
     }
 
     /// The keys of programs and servers.
     pub mod process {
         /// The program and its arguments, which may contain the placeholders of `env`. No shell reads them.
-        COMMAND("command", example = r#"["python", "billing.py"]"#): Vec<String> = Vec::new();
+        COMMAND("command", example = r#"["python", "billing.py"]"#): Vec<String> = Vec::new() => command;
         /// Environment variables. `{bootstrap}` is the brokers as a list of HOST:PORT, `{url}` the AMQP URL of
         /// broker-1, `{urls}` those of all brokers, `{openwire}`, `{stomp}` and `{management}` the brokers' other
         /// ports, `{url:NAME}`, `{host:NAME}` and `{port:NAME}` the address of a program, server or stub, `{jdbc:NAME}`
         /// an SQL server's JDBC URL, `{password:NAME}` a user's password, `{ca}` and `{truststore}` the certificate
         /// authority, `{node}` the node's name and `{instance}` its number, from 0.
-        ENV("env", example = r#"{ KAFKA_BOOTSTRAP = "{bootstrap}" }"#): IndexMap<String, String> = IndexMap::new();
+        ENV("env", example = r#"{ KAFKA_BOOTSTRAP = "{bootstrap}" }"#):
+            IndexMap<String, String> = IndexMap::new() => env;
         /// The folder with the program's files, relative to the scenario's file; default: the scenario's folder.
-        DIR("dir", example = r#""../billing""#): String = ".".to_owned(), always;
+        DIR("dir", example = r#""../billing""#): String = ".".to_owned(), always => dir;
         /// The only folders in which the program changes your real files, absolute or relative to `dir`; default: none.
         /// Elsewhere each node changes its own copies.
-        SHARED_FOLDERS("shared_folders", example = r#"["coverage"]"#): Vec<String> = Vec::new();
+        SHARED_FOLDERS("shared_folders", example = r#"["coverage"]"#): Vec<String> = Vec::new() => shared_folders;
         /// Paths at which the program does not see this machine's files. TARGET is a private folder that begins empty,
         /// and SOURCE:TARGET shows the file or folder SOURCE there. Both are absolute or relative to `dir`.
-        VOLUMES("volumes", example = r#"["/data", "config:/etc/app"]"#): Vec<String> = Vec::new();
+        VOLUMES("volumes", example = r#"["/data", "config:/etc/app"]"#): Volumes = Volumes::new() => volumes;
         /// A regular expression for each kind of fact. Each line of output that matches is a fact, whose id is the
         /// first group.
-        FACTS("facts", example = r"{ invoiced = 'invoiced (\S+)' }"): IndexMap<String, String> = IndexMap::new();
+        FACTS("facts", example = r"{ invoiced = 'invoiced (\S+)' }"):
+            IndexMap<String, String> = IndexMap::new() => facts;
         /// The delay before a program that exited is started again; default: 2s.
-        RESTART("restart", example = r#""5s""#): Duration = Program::RESTART, delay, always;
+        RESTART("restart", example = r#""5s""#): Duration = Program::RESTART, delay, always => restart;
         /// The time between SIGTERM and SIGKILL when a fault shuts the program down; default: 10s.
         GRACE("grace", example = r#""30s""#): Duration = Program::GRACE, delay, always => grace;
         /// The TCP port on which the program must listen. `{url:NAME}` and `{port:NAME}` name it, and `localhost` with
         /// this port leads to the program unless another has the same port.
-        PORT("port", example = "8080"): u16, range(1, 65_535);
+        PORT("port", example = "8080"): Option<u16> = None, range(1, 65_535) => port;
         /// Further host names of the service. In HOST:PORT, that port leads to `port`.
-        ALIASES("aliases", example = r#"["billing.internal"]"#): Vec<String> = Vec::new();
+        ALIASES("aliases", example = r#"["billing.internal"]"#): Vec<Alias> = Vec::new() => aliases;
         /// The programs that must be ready before this one first starts. A job is ready when it has finished, a program
         /// with `health` when that succeeds, and any other when it has started.
         DEPENDS_ON("depends_on", example = r#"["migrate"]"#): Vec<String> = Vec::new() => depends_on;
         /// A command that succeeds on the program's node once the program is ready for those that depend on it.
-        HEALTH("health", example = r#"["curl", "-f", "localhost:8080/health"]"#): Vec<String> = Vec::new();
+        HEALTH("health", example = r#"["curl", "-f", "localhost:8080/health"]"#): Vec<String> = Vec::new() => health;
         /// In the plan of a run: the hash of each file that the program read, by which `odradek replay` notices a
         /// change.
         HASHES("hashes", example = r#"{ "billing.py" = "9f86d081884c7d65" }"#):
-            IndexMap<String, String> = IndexMap::new();
+            IndexMap<String, String> = IndexMap::new() => hashes;
     }
 
     /// The keys that a server does not have.
@@ -90,10 +68,12 @@ declare_keys! {
         JOB("job", example = "true"): bool = false => is_job;
         /// Files that are read at the end of a run. Each line that is not blank is a fact with this name, as the row of
         /// a query is. A path is absolute or relative to `dir`, and a `*` in its last name stands for any text.
-        FILES("files", example = r#"{ archived = "logs/*.jsonl" }"#): IndexMap<String, String> = IndexMap::new();
+        FILES("files", example = r#"{ archived = "logs/*.jsonl" }"#):
+            IndexMap<String, String> = IndexMap::new() => files;
         /// Folders that begin empty in each run, and that all nodes with the same name here share, each at its own
         /// path. Faults of disks do not reach them.
-        SHARED_VOLUMES("shared_volumes", example = r#"{ spool = "/var/spool/app" }"#): IndexMap<String, String> = IndexMap::new();
+        SHARED_VOLUMES("shared_volumes", example = r#"{ spool = "/var/spool/app" }"#):
+            IndexMap<String, String> = IndexMap::new() => shared_volumes;
     }
 }
 

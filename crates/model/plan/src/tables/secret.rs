@@ -7,15 +7,12 @@ use crate::keys::declare_keys;
 declare_keys! {
     /// A value that no file of Odradek contains, and the place from which it is read. `Debug` leaves out the value.
     #[derive(Clone, PartialEq, Eq)]
-    pub struct Secret {
-        /// The name in `{secret:NAME}`, and of the environment variable that has the value if the file does not.
-        pub name: String,
-    }
+    pub struct Secret {}
 
     /// The keys of the table.
     pub mod keys {
         /// The name by which `{secret:NAME}` inserts the value into any text. Unless a key below gives the value, the environment variable of this name does.
-        NAME("name", example = r#""DB_PASSWORD""#): String;
+        NAME("name", example = r#""DB_PASSWORD""#): String, required => name;
         /// The file with the value, relative to the scenario's file.
         FILE("file", example = r#""../.env""#): Option<String> = None => file;
         /// The value's path in a file of TOML, YAML or JSON, or its variable in any other file; default: the whole file.

@@ -9,15 +9,6 @@ pub const CA_PATH: &str = "/odradek-work/.tmp/odradek-ca.pem";
 /// The value of `{truststore}`: the same certificate in a Java key store.
 pub const TRUSTSTORE_PATH: &str = "/odradek-work/.tmp/odradek-truststore.jks";
 
-/// An account on the brokers. `Debug` leaves out the password.
-#[derive(Clone, PartialEq, Eq)]
-pub struct User {
-    /// The name with which a client logs in.
-    pub name: String,
-    /// The password in plain text.
-    pub password: String,
-}
-
 impl User {
     /// Creates a user.
     ///
@@ -40,11 +31,15 @@ impl fmt::Debug for User {
 }
 
 declare_keys! {
+    /// An account on the brokers. `Debug` leaves out the password.
+    #[derive(Clone, PartialEq, Eq)]
+    pub struct User {}
+
     /// The keys of `[[user]]`.
     pub mod user {
         /// The name with which a program logs in.
-        NAME("name", example = r#""billing""#): String;
+        NAME("name", example = r#""billing""#): String, required => name;
         /// The password, which `{password:NAME}` passes to a program. It is a secret, so no file of a run has it.
-        PASSWORD("password", example = r#""not-a-real-one""#): String;
+        PASSWORD("password", example = r#""not-a-real-one""#): String, required => password;
     }
 }

@@ -6,76 +6,57 @@ use indexmap::IndexMap;
 use strings::percent_encode;
 
 use super::endpoint::Endpoint;
-use crate::keys::{Custom, Section, declare_keys};
+use crate::keys::{Section, declare_keys};
 use crate::{Alias, Program};
 
 declare_keys! {
     /// An unmodified server on one node, which starts before the cluster and stops after the final read.
     #[derive(Clone, Debug, PartialEq)]
     pub struct Server {
-        /// The name of the node, which is also its host name.
-        pub name: String,
-        /// The product whose installation and command line Odradek knows. `None` for a server with a `command`.
-        pub preset: Option<ServerPreset>,
         /// The process. Its `service` is the server's name, and with an installed preset its `command` is empty.
         pub program: Program = Program::blank(),
-        /// The executable of a preset, or a folder of its installation. `None` searches the usual places.
-        pub path: Option<String>,
         /// The TCP port.
         pub port: u16,
         /// The other host names.
         pub aliases: Vec<Alias>,
-        /// The sign that the server responds to requests. `None` for the preset's own, or else for `port`.
-        pub ready: Option<ServerReady>,
-        /// The account that a preset creates. Empty for none.
-        pub user: String,
-        /// The account's password. Empty for none.
-        pub password: String,
-        /// The database that a preset creates, and in which `init` and by default the queries run.
-        pub database: String,
-        /// The settings of a preset, by the server's own names.
-        pub settings: IndexMap<String, String>,
-        /// The preparation of the server's data before the run.
-        pub init: Option<ServerInit>,
-        /// The queries of the final read, by the name of the fact that each row is.
-        pub queries: IndexMap<String, Query>,
-        /// The queries of the final read that must return no row, by name.
-        pub checks: IndexMap<String, Query>,
     }
 
     /// The keys of the table, besides those of a process and a container.
     pub mod keys {
         /// The name of the node, which is also its host name.
-        NAME("name", example = r#""db""#): String;
+        NAME("name", example = r#""db""#): String, required => name;
         /// The product: `postgres`, `mysql` (also MariaDB), `redis` (also Valkey), `mongodb`, `opensearch`,
         /// `elasticsearch` or `clickhouse`. Odradek finds its installation, and knows its command line.
-        PRESET("preset", example = r#""postgres""#): Custom;
+        PRESET("preset", example = r#""postgres""#): Option<ServerPreset> = None => preset;
         /// The executable of a preset, or the folder of its installation; default: the first in PATH, CONDA_PREFIX or
         /// Debian's folders.
-        PATH("path", example = r#""/usr/lib/postgresql/15""#): String;
+        PATH("path", example = r#""/usr/lib/postgresql/15""#): Option<String> = None => path;
         /// The sign that the server responds: a port on which it listens, or a regular expression for a line of its
         /// output. Default: the preset's sign, or else `port`.
-        READY("ready", example = "'Server is ready'"): Custom;
+        READY("ready", example = "'Server is ready'"): Option<ServerReady> = None => ready;
         /// The account that a preset creates, with all privileges; default: `postgres`, `root` for MySQL, `default`
         /// for ClickHouse, and otherwise none.
-        USER("user", example = r#""shop""#): String = String::new();
+        USER("user", example = r#""shop""#): String = String::new() => user;
         /// The account's password; default: none is required.
-        PASSWORD("password", example = r#""secret""#): String = String::new();
+        PASSWORD("password", example = r#""secret""#): String = String::new() => password;
         /// The database that a preset creates; default: the user's name for PostgreSQL, `0` for Redis, `default` for
         /// ClickHouse, and otherwise `test`.
-        DATABASE("database", example = r#""shop""#): String = String::new();
+        DATABASE("database", example = r#""shop""#): String = String::new() => database;
         /// Settings of a preset, with the server's own names and values. The server reports those that it does not
         /// know.
-        SETTINGS("settings", example = r#"{ synchronous_commit = "off" }"#): IndexMap<String, String> = IndexMap::new();
+        SETTINGS("settings", example = r#"{ synchronous_commit = "off" }"#):
+            IndexMap<String, String> = IndexMap::new() => settings;
         /// Prepares the data before the run: a list of files in the preset's language, or `{ command = [...], env = {
         /// ... } }` for a program that connects to the server. The result is cached.
-        INIT("init", example = r#"["schema.sql"]"#): Custom;
+        INIT("init", example = r#"["schema.sql"]"#): Option<ServerInit> = None => init;
         /// Queries that run at the end. Each row is a fact with the query's name, whose fields are the columns. A query
         /// is a statement in the preset's language, `{ database = "NAME", query = "..." }` for one in another database,
         /// or a command whose lines are the rows.
-        QUERIES("queries", example = r#"{ stored = "select id from orders" }"#): Custom;
+        QUERIES("queries", example = r#"{ stored = "select id from orders" }"#):
+            IndexMap<String, Query> = IndexMap::new() => queries;
         /// Queries that run at the end, and must return no row. A row is the violation `query/NAME`.
-        CHECKS("checks", example = r#"{ negative = "select * from accounts where balance < 0" }"#): Custom;
+        CHECKS("checks", example = r#"{ negative = "select * from accounts where balance < 0" }"#):
+            IndexMap<String, Query> = IndexMap::new() => checks;
     }
 }
 

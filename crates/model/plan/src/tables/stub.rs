@@ -7,14 +7,6 @@ declare_keys! {
     /// An HTTP server with fixed responses, which is a node of its own.
     #[derive(Clone, Debug, PartialEq)]
     pub struct Stub {
-        /// The name of the node, which is also its host name.
-        pub name: String,
-        /// The TCP port.
-        pub port: u16,
-        /// The responses. The first route that matches a request applies.
-        pub routes: Vec<StubRoute>,
-        /// The other host names.
-        pub aliases: Vec<Alias>,
         /// The built-in server that responds in place of routes.
         pub preset: Option<StubPreset>,
     }
@@ -22,10 +14,10 @@ declare_keys! {
     /// The keys of the table.
     pub mod keys {
         /// The name of the node, which is also its host name.
-        NAME("name", example = r#""payments""#): String;
+        NAME("name", example = r#""payments""#): String, required => name;
         /// The TCP port; default: 80, 443 with `tls`, or that of the preset. `localhost` with this port leads to the
         /// stub too, unless another stub has the same port.
-        PORT("port", example = "8080"): u16, range(1, 65_535);
+        PORT("port", example = "8080"): u16, range(1, 65_535) => port;
         /// Whether programs must use TLS from the first byte: HTTPS, or SMTPS on port 465. Default: false.
         TLS("tls", example = "true"): bool = false => tls;
         /// A built-in server in place of `routes`. "smtp" accepts every mail, on port 25. "schema-registry" is
@@ -36,9 +28,10 @@ declare_keys! {
         /// With "smtp": the time between the end of a mail and the reply; default: 0s.
         LATENCY("latency", example = r#""20ms""#): Duration = Duration::ZERO, delay, always;
         /// Further host names of the stub. In HOST:PORT, that port leads to `port`.
-        ALIASES("aliases", example = r#"["api.payments.example"]"#): Vec<String> = Vec::new();
+        ALIASES("aliases", example = r#"["api.payments.example"]"#): Vec<Alias> = Vec::new() => aliases;
         /// The responses; default: status 200 for every request. A request that matches no route gets 404.
-        ROUTES("routes", example = r#"[{ method = "POST", path = "/charge", fact = "charged" }]"#): Custom;
+        ROUTES("routes", example = r#"[{ method = "POST", path = "/charge", fact = "charged" }]"#):
+            Vec<StubRoute> => routes;
     }
 }
 
@@ -61,10 +54,7 @@ impl Stub {
 declare_keys! {
     /// The response of a [`Stub`] to some requests.
     #[derive(Clone, Debug, PartialEq)]
-    pub struct StubRoute {
-        /// The name of the fact that each request reports.
-        pub fact: String,
-    }
+    pub struct StubRoute {}
 
     /// The keys of an entry of `routes`.
     pub mod route {
@@ -85,7 +75,7 @@ declare_keys! {
         LATENCY("latency", example = r#""20ms""#): Duration = Duration::ZERO, delay, always => latency;
         /// The name of the fact that each request reports; default: the stub's name. The fact's id is the segment at
         /// `{id}`, else the request's body, else its path.
-        FACT("fact", example = r#""charged""#): String;
+        FACT("fact", example = r#""charged""#): String => fact;
     }
 }
 

@@ -1,42 +1,33 @@
 //! Writes `[[fault]]`, `[[reseed]]` and `[[note]]`.
 
-use crate::fault::{ParameterValue, step};
+use super::inline;
+use crate::fault::{ParameterValue, keys, step, trigger};
 use crate::keys::{ToToml, Writer};
-use crate::tables::fault::{keys, trigger};
-use crate::tables::{note, reseed};
 use crate::values::toml::{quoted, string_array, text};
 use crate::{AtStep, Fault, Plan, Selector, Trigger};
 
 pub(super) fn write(out: &mut Writer, plan: &Plan) {
     for fault in &plan.faults {
-        write_fault(out, plan, fault);
+        write_fault(out, fault);
     }
-    for reseed in &plan.reseeds {
-        out.header("reseed");
-        out.key(reseed::keys::AT, &reseed.at);
-        out.fields(reseed);
-    }
+    out.tables("reseed", &plan.reseeds);
     for note in &plan.notes {
         out.header("note");
         write_trigger(out, &note.trigger);
-        out.key(note::keys::TEXT, &note.text);
+        out.fields(note);
     }
 }
 
-fn write_fault(out: &mut Writer, plan: &Plan, fault: &Fault) {
+fn write_fault(out: &mut Writer, fault: &Fault) {
     out.header("fault");
-    out.key(keys::ID, &fault.id);
+    out.keys(fault, &[keys::ID]);
     write_trigger(out, &fault.trigger);
-    if let Some(step) = &fault.step {
-        out.literal(keys::STEP, out.inline("fault.step", |out| write_step(out, step)));
-    }
+    out.keys(fault, &[keys::STEP]);
     out.literal(keys::KIND, text(fault.kind.name()));
     for (name, value) in fault.kind.values() {
         out.entry(name, Some(parameter(&value)));
     }
-    out.optional(keys::UPGRADE_TO, plan.original.upgrades.get(&fault.id));
-    out.key(keys::OPTIONAL, &fault.optional);
-    out.optional(keys::MAX_DOWN, fault.max_down.as_ref());
+    out.fields(fault);
 }
 
 fn write_trigger(out: &mut Writer, trigger: &Trigger) {
@@ -49,11 +40,14 @@ fn write_trigger(out: &mut Writer, trigger: &Trigger) {
     }
 }
 
-fn write_step(out: &mut Writer, step: &AtStep) {
-    let side = if step.is_before { step::keys::BEFORE } else { step::keys::AFTER };
-    out.key(step::keys::SERVICE, &step.service);
-    out.key(side, &step.name);
-    out.fields(step);
+impl ToToml for AtStep {
+    fn to_toml(&self) -> String {
+        inline("fault.step", |out| {
+            out.keys(self, &[step::keys::SERVICE]);
+            out.key(if self.is_before { step::keys::BEFORE } else { step::keys::AFTER }, &self.name);
+            out.fields(self);
+        })
+    }
 }
 
 fn parameter(value: &ParameterValue) -> String {

@@ -1,7 +1,9 @@
 //! Writes a producer's [`Input`]. Files are embedded, so that a stored plan needs none.
 
-use crate::keys::{ToToml, Writer};
-use crate::tables::input::{Fields, Input};
+use indexmap::IndexMap;
+
+use crate::keys::{ToToml, Writer, table};
+use crate::tables::input::{Fields, Input, Schema};
 use crate::tables::producer::{kafka, workload};
 use crate::tables::queue::publisher;
 use crate::values::toml::text;
@@ -14,7 +16,7 @@ pub(super) fn write(out: &mut Writer, input: &Input) {
     out.key(kafka::KEY_FORMAT, &input.key_format);
     out.key(workload::FORMAT, &input.format);
     if let Some(schema) = &input.schema {
-        out.literal(workload::SCHEMA, self::schema(schema));
+        out.literal(workload::SCHEMA, schema.to_toml());
     }
     if !input.headers.is_empty() {
         out.literal(kafka::HEADERS, input.headers.to_toml());
@@ -27,8 +29,21 @@ pub(super) fn write(out: &mut Writer, input: &Input) {
     }
 }
 
-/// A schema as an inline table.
-pub(super) fn schema(schema: &crate::input::Schema) -> String {
-    let message = schema.message.as_ref().map(|name| format!(", message = {}", text(name)));
-    format!("{{ text = {}{} }}", text(&schema.text), message.unwrap_or_default())
+impl ToToml for Fields {
+    fn to_toml(&self) -> String {
+        Fields::to_toml(self)
+    }
+}
+
+impl ToToml for Schema {
+    fn to_toml(&self) -> String {
+        let message = self.message.as_ref().map(|name| format!(", message = {}", text(name)));
+        format!("{{ text = {}{} }}", text(&self.text), message.unwrap_or_default())
+    }
+}
+
+impl ToToml for IndexMap<String, Schema> {
+    fn to_toml(&self) -> String {
+        table(self)
+    }
 }

@@ -1,7 +1,7 @@
 //! Serializes a plan as TOML, in the grammar of scenarios.
 //!
-//! `Writer::fields` writes the keys that have a field. A function here names such a key only to keep its position
-//! among the others, since stored plans are compared as text.
+//! `Writer::fields` writes the keys that have a field. A function here names such a key only to leave it out, or to keep
+//! its position among the others, since stored plans are compared as text.
 
 mod caller;
 mod cluster;
@@ -16,7 +16,7 @@ mod stub;
 
 use crate::keys::{ToToml, Writer};
 use crate::plan::root;
-use crate::tables::{secret, variant};
+use crate::tables::variant;
 pub use crate::values::toml::{inline_table, key, string_array, text};
 use crate::{Config, Plan, SCHEMA, Secret, System};
 
@@ -38,27 +38,30 @@ pub fn secret_tables(secrets: &[Secret]) -> String {
     let table = |secret: &Secret| {
         let mut out = Writer::new(&System::default().catalogue().grammar, "");
         out.header("secret");
-        out.key(secret::keys::NAME, &secret.name);
         out.fields(secret);
         out.finish()
     };
     secrets.iter().map(table).collect()
 }
 
+/// A value that is one of the tables that all systems have. `write_keys` writes its keys.
+fn inline(path: &str, write_keys: impl FnOnce(&mut Writer)) -> String {
+    let mut out = Writer::new(&System::default().catalogue().grammar, path);
+    write_keys(&mut out);
+    out.finish_inline()
+}
+
 fn write_plan(out: &mut Writer, plan: &Plan) {
     out.key(root::SCHEMA, &SCHEMA.into());
-    out.key(root::NAME, &plan.name);
-    out.key(root::INTENT, &plan.intent);
-    out.key(root::SEED, &plan.seed);
-    out.key(root::SCHEDULE_SEED, &plan.schedule_seed);
-    out.key(root::BUGGIFY, &plan.buggify);
+    out.fields_except(plan, &[root::BUGGIFY]);
     out.fields(plan);
     if plan.has_cluster() {
         cluster::write(out, plan);
     }
     (plan.system().catalogue().write_deployment)(out, plan);
     for service in &plan.services {
-        service::begin(out, "service", &service.name, service.count);
+        out.header("service");
+        out.fields(service);
         program::write(out, &service.program);
     }
     for stub in &plan.stubs {

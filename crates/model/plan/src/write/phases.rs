@@ -8,10 +8,9 @@ use crate::{Core, Phases, Plan};
 pub(super) fn write(out: &mut Writer, plan: &Plan) {
     let phases = &plan.phases;
     out.header("phases");
-    out.key(keys::WARMUP, &phases.warmup);
-    out.key(keys::CHAOS, &phases.chaos);
+    out.keys(phases, &[keys::WARMUP, keys::CHAOS]);
     match &phases.core {
-        Core::All => out.key(keys::SETTLE, &phases.settle),
+        Core::All => {}
         Core::Random => write_settle_table(out, phases, text("random")),
         Core::Nodes(names) => write_settle_table(out, phases, names.to_toml()),
     }
@@ -22,7 +21,7 @@ pub(super) fn write(out: &mut Writer, plan: &Plan) {
 }
 
 fn write_settle_table(out: &mut Writer, phases: &Phases, core: String) {
-    let table = out.inline("phases.settle", |out| {
+    let table = super::inline("phases.settle", |out| {
         out.key(settle::FOR, &phases.settle);
         out.literal(settle::CORE, core);
     });

@@ -1,49 +1,51 @@
 //! Writes the keys of a program, and those that a server shares with it.
 
-use crate::keys::Writer;
+use crate::keys::{ToToml, Writer};
 use crate::tables::container;
-use crate::tables::program::{keys, process};
+use crate::tables::program::{Volumes, keys, process};
+use crate::values::toml::quoted;
 use crate::{Alias, Program};
 
 /// Writes the keys that follow the description of a program's service.
 pub(crate) fn write(out: &mut Writer, program: &Program) {
     write_start(out, program);
-    out.key(keys::JOB, &program.is_job);
-    out.key(process::ENV, &program.env);
-    write_folders(out, program);
-    out.key(keys::SHARED_VOLUMES, &program.shared_volumes);
-    out.key(process::FACTS, &program.facts);
-    out.key(keys::FILES, &program.files);
-    out.key(process::RESTART, &program.restart);
-    out.fields(program);
-    out.optional(process::PORT, program.port.as_ref());
-    out.key(process::ALIASES, &alias_texts(&program.aliases));
-    out.dotted(process::HASHES, &program.hashes);
+    out.keys(program, &[keys::JOB]);
+    write_surroundings(out, program);
+    out.keys(program, &[keys::SHARED_VOLUMES, process::FACTS, keys::FILES]);
+    write_rest(out, program);
 }
 
 /// Writes the keys that decide how and when a program or a server starts.
 pub(super) fn write_start(out: &mut Writer, program: &Program) {
     if let Some(container) = &program.container {
-        out.key(container::keys::IMAGE, &container.image);
+        out.fields_except(container, &[container::keys::ENTRYPOINT]);
         out.fields(container);
-        out.optional(container::keys::ENTRYPOINT, container.entrypoint.as_ref());
     }
-    out.key(process::COMMAND, &program.command);
-    out.key(process::HEALTH, &program.health);
-    out.key(process::DEPENDS_ON, &program.depends_on);
+    out.keys(program, &[process::COMMAND, process::HEALTH, process::DEPENDS_ON]);
 }
 
-/// Writes the keys that decide which files a program or a server sees and changes.
-pub(super) fn write_folders(out: &mut Writer, program: &Program) {
-    out.key(process::DIR, &program.dir);
-    out.key(process::SHARED_FOLDERS, &program.shared_folders);
-    let volumes = program.volumes.iter().map(|(target, source)| match source {
-        Some(source) => format!("{source}:{target}"),
-        None => target.clone(),
-    });
-    out.key(process::VOLUMES, &volumes.collect());
+/// Writes the keys that decide which variables and files a program or a server sees.
+pub(super) fn write_surroundings(out: &mut Writer, program: &Program) {
+    out.keys(program, &[process::ENV, process::DIR, process::SHARED_FOLDERS, process::VOLUMES]);
 }
 
-pub(super) fn alias_texts(aliases: &[Alias]) -> Vec<String> {
-    aliases.iter().map(Alias::to_string).collect()
+pub(super) fn write_rest(out: &mut Writer, program: &Program) {
+    out.fields_except(program, &[process::HASHES]);
+    out.dotted(process::HASHES, &program.hashes);
+}
+
+impl ToToml for Volumes {
+    fn to_toml(&self) -> String {
+        let volumes = self.iter().map(|(target, source)| match source {
+            Some(source) => format!("{source}:{target}"),
+            None => target.clone(),
+        });
+        Vec::from_iter(volumes).to_toml()
+    }
+}
+
+impl ToToml for Alias {
+    fn to_toml(&self) -> String {
+        quoted(self)
+    }
 }

@@ -1,11 +1,11 @@
 //! Writes the keys that built-in services have on every kind of broker.
 
-use crate::keys::{Custom, ToToml, TypedKey, Writer};
+use crate::keys::{ToToml, Writer};
 use crate::tables::failures::{self, Source};
 use crate::tables::producer::workload;
 use crate::tables::service::keys;
 use crate::values::toml::{quoted, text};
-use crate::{Burst, Duration, FailurePolicy, Payload, Producer, Reaction, RetryStage};
+use crate::{Burst, FailurePolicy, Payload, Producer, Reaction, RetryStage};
 
 /// Begins the table of a service.
 pub(crate) fn begin(out: &mut Writer, table: &str, name: &str, count: u32) {
@@ -16,10 +16,11 @@ pub(crate) fn begin(out: &mut Writer, table: &str, name: &str, count: u32) {
 
 /// Writes the rate, the keys and the payload.
 pub(crate) fn write_workload(out: &mut Writer, producer: &Producer) {
-    out.key(workload::RATE, &producer.rate);
-    out.key(workload::KEYS, &producer.keys);
+    out.keys(producer, &[workload::RATE, workload::KEYS]);
     if producer.keys > 0 {
-        out.key(workload::KEY, &producer.key);
+        out.keys(producer, &[workload::KEY]);
+    } else {
+        out.omit(workload::KEY);
     }
     if let Some(input) = &producer.input {
         super::input::write(out, input);
@@ -35,26 +36,14 @@ pub(crate) fn write_workload(out: &mut Writer, producer: &Producer) {
     }
 }
 
-pub(crate) fn write_bursts(out: &mut Writer, key: &TypedKey<Custom>, bursts: &[Burst]) {
-    if bursts.is_empty() {
-        return;
+impl ToToml for Burst {
+    fn to_toml(&self) -> String {
+        format!("{{ at = {}, count = {} }}", quoted(self.at), self.count)
     }
-    let tables: Vec<String> =
-        bursts.iter().map(|burst| format!("{{ at = {}, count = {} }}", quoted(burst.at), burst.count)).collect();
-    out.literal(key, format!("[{}]", tables.join(", ")));
 }
 
 pub(crate) fn write_failure_policy(out: &mut Writer, policy: &FailurePolicy, source: Source) {
-    out.key(failures::keys::FAILS, &policy.fails);
-    if policy.fails_for == Some(Duration::NEVER) {
-        out.literal(failures::keys::FAILS_FOR, text("ever"));
-    } else {
-        out.optional(failures::keys::FAILS_FOR, policy.fails_for.as_ref());
-    }
-    out.key(failures::keys::RETRIES, &policy.retries);
-    if policy.backoff != Duration::ZERO {
-        out.key(failures::keys::BACKOFF, &policy.backoff);
-    }
+    out.fields(policy);
     if !policy.retry_stages.is_empty() {
         let (stages_key, destination_key) = source.stage_keys();
         let format_stage = |stage: &RetryStage| {
@@ -66,13 +55,5 @@ pub(crate) fn write_failure_policy(out: &mut Writer, policy: &FailurePolicy, sou
     out.literal(failures::keys::ON_FAILURE, text(policy.on_failure.name()));
     if let Reaction::DeadLetter(to) = &policy.on_failure {
         out.key(failures::keys::DEAD_LETTER, to);
-    }
-}
-
-/// The value of a `restart` that can be "never".
-pub(crate) fn restart(delay: Option<Duration>) -> String {
-    match delay {
-        Some(delay) => delay.to_toml(),
-        None => text("never"),
     }
 }

@@ -13,7 +13,8 @@ pub fn is_version(release: &str) -> bool {
 /// The folders of the plan's releases and the files of its plugins, without versions and plugins' names.
 pub fn original_paths(plan: &mut Plan) -> impl Iterator<Item = &mut String> {
     let (dialect, original) = (systems::of_plan(plan), &mut plan.original);
-    let releases = original.release.iter_mut().chain(original.upgrades.values_mut());
+    let upgrades = plan.faults.iter_mut().filter_map(|fault| fault.upgrade_to.as_mut());
+    let releases = original.release.iter_mut().chain(upgrades);
     let plugins = original.plugins.iter_mut().filter(move |plugin| !dialect.is_plugin_name(plugin));
     releases.filter(|release| !is_version(release)).chain(plugins)
 }

@@ -29,7 +29,15 @@ pub(super) fn draw(chaos: &Chaos, plan: &mut Plan) {
             _ => None,
         };
         let pause = kind.lasts().filter(|_| !stream.one_in(4)).unwrap_or(Duration::ZERO);
-        plan.faults.push(Fault { id, trigger: Trigger::At(at), step: Some(step), kind, optional: true, max_down });
+        plan.faults.push(Fault {
+            id,
+            trigger: Trigger::At(at),
+            step: Some(step),
+            kind,
+            upgrade_to: None,
+            optional: true,
+            max_down,
+        });
         at = at.plus(pause).plus(stream.duration(1, 20_000));
         if at >= plan.phases.chaos {
             break;

@@ -41,7 +41,7 @@ pub(crate) trait Drawing {
 /// Draws a bare majority of the metadata nodes and of the brokers.
 fn draw_majorities(plan: &Plan, stream: &mut Stream) -> Vec<String> {
     let mut names = Vec::new();
-    for group in ["brokers", plan.machines().metadata_nodes().group] {
+    for group in ["brokers", plan.quorum().nodes().group] {
         let mut candidates = plan.group(group).unwrap_or_default();
         for _ in 0..(candidates.len() / 2 + 1).min(candidates.len()) {
             names.push(candidates.remove(stream.below(candidates.len() as u64) as usize));

@@ -86,8 +86,8 @@ impl<'a> Drawer<'a> {
         let groups: &[&str] = match resolve_controller(plan, role) {
             Role::Client | Role::Program => &["clients"],
             Role::Store => &[STORE],
-            Role::Broker if !plan.machines().combined => &["brokers"],
-            Role::MetadataNode if !plan.machines().combined => &["zookeepers", "controllers"],
+            Role::Broker if !plan.quorum().combined => &["brokers"],
+            Role::MetadataNode if !plan.quorum().combined => &["zookeepers", "controllers"],
             _ => &["brokers", "zookeepers", "controllers"],
         };
         groups.iter().filter_map(|group| self.chaos.max_down.get(*group).copied()).min()
@@ -150,7 +150,7 @@ impl<'a> Drawer<'a> {
 
 fn resolve_controller(plan: &Plan, role: Role) -> Role {
     match role {
-        Role::Controller if plan.machines().controllers > 0 => Role::MetadataNode,
+        Role::Controller if plan.quorum().controllers > 0 => Role::MetadataNode,
         Role::Controller => Role::Broker,
         _ => role,
     }
@@ -181,6 +181,6 @@ pub(super) fn share_limit(plan: &Plan, first: Role, second: Role) -> bool {
     match (resolve_controller(plan, first), resolve_controller(plan, second)) {
         (first, second) if first == second => true,
         (Role::Machine, other) | (other, Role::Machine) => is_machine(other),
-        (first, second) => plan.machines().combined && is_machine(first) && is_machine(second),
+        (first, second) => plan.quorum().combined && is_machine(first) && is_machine(second),
     }
 }

@@ -132,7 +132,7 @@ impl Editor<'_> {
             return;
         };
         let Selector::Node(name) = node else { return };
-        let groups = ["brokers", self.plan.machines().metadata_nodes().group];
+        let groups = ["brokers", self.plan.quorum().nodes().group];
         let group = groups.iter().filter_map(|group| self.plan.group(group)).find(|nodes| nodes.contains(name));
         let others: Vec<String> = group.into_iter().flatten().filter(|other| other != name).collect();
         if !others.is_empty() {

@@ -24,7 +24,7 @@ impl Drawer<'_> {
     }
 
     fn outage_and_restarts(&mut self, plan: &Plan, kinds: &Weights, stream: &mut Stream) -> Option<Vec<Fault>> {
-        let metadata_nodes = plan.group(plan.machines().metadata_nodes().group);
+        let metadata_nodes = plan.group(plan.quorum().nodes().group);
         let group = metadata_nodes.filter(|nodes| nodes.len() > 1 && stream.one_in(3));
         let mut nodes = group.or_else(|| plan.group("brokers")).filter(|nodes| !nodes.is_empty())?;
         let first = stream.below(nodes.len() as u64) as usize;

@@ -41,6 +41,7 @@ impl Drawer<'_> {
             trigger: Trigger::At(slot.at),
             step: None,
             kind,
+            upgrade_to: None,
             optional: true,
             max_down: None,
         };

@@ -49,7 +49,7 @@ impl Generator for ProcessGenerator<'_> {
             *jump = MAX_JUMP.min(*jump);
         }
         let max_down = targets.limited_group(&kind).and_then(|group| self.chaos.max_down.get(group).copied());
-        Some(Fault { id: self.id.clone(), trigger, step: None, kind, optional: true, max_down })
+        Some(Fault { id: self.id.clone(), trigger, step: None, kind, upgrade_to: None, optional: true, max_down })
     }
 
     fn machine(&mut self, plan: &Plan) -> Selector {

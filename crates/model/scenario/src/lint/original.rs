@@ -9,7 +9,8 @@ use super::warnings::Warnings;
 use crate::read::original::{NOT_DRAWN, PASSED, TABLE};
 
 pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
-    let Original { config, topic_configs, plugins, .. } = &plan.original;
+    let Original { config, plugins, .. } = &plan.original;
+    let topic_configs = plan.original_topic_configs();
     if !plan.original.is_selected() {
         let keys = [("config", config.len()), ("topic_config", topic_configs.len()), ("plugins", plugins.len())];
         let given: Vec<String> =

@@ -22,7 +22,7 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) ->
     if is_plan {
         reader.report.error(span, Problem::new("a plan cannot have [chaos]: its faults are already drawn"));
     }
-    let chaos: Chaos = table.section(&mut reader.report);
+    let chaos: Chaos = reader.section(&mut table);
     let mut groups = reader.dialect.limited_groups().to_vec();
     groups.extend((!reader.names.servers.is_empty()).then_some(plan::Server::GROUP));
     let max_down = counts(&mut table, keys::MAX_DOWN, &groups, &mut reader.report);
@@ -50,25 +50,28 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) ->
             .report
             .error(table.key_span(keys::UNRESTRICTED), Problem::with_help("`unrestricted` has no effect here", help));
     }
-    let buggify = table.optional(keys::BUGGIFY, &mut reader.report);
-    let swarm = super::swarm::swarm(reader, &mut table);
+    super::swarm::check(reader, &table, &chaos.swarm);
     let has_marks = |family| marks_of(catalogue, family).next().is_some();
-    if buggify == Some(true) && !has_marks(None) && !swarm.iter().any(|family| has_marks(Some(family))) {
+    if table.gives(keys::BUGGIFY)
+        && chaos.buggify
+        && !has_marks(None)
+        && !chaos.swarm.iter().any(|family| has_marks(Some(family)))
+    {
         let help =
             "leave it out: only Kafka has buggify marks outside the families `errors` and `thresholds` of `swarm`";
         reader.report.error(table.key_span(keys::BUGGIFY), Problem::with_help("`buggify` has no effect here", help));
     }
-    let buggify = buggify.unwrap_or(keys::BUGGIFY.default_value());
     if chaos.at_steps.0 > 0 && !reader.plan.has_programs() {
         let problem = Problem::with_help("`at_steps` needs a service with a `command`", "write `at_events` instead");
         reader.report.error(table.key_span(keys::AT_STEPS), problem);
     }
-    let holds_all_apis = is_second(&mut table, keys::HOLDS, ["common", "all"], &mut reader.report);
-    if holds_all_apis && !weights.is_empty() && weights.get(FaultType::Hold.name()).is_none_or(|weight| *weight == 0) {
+    if chaos.holds_all_apis
+        && !weights.is_empty()
+        && weights.get(FaultType::Hold.name()).is_none_or(|weight| *weight == 0)
+    {
         let help = "add `hold` to `weights`, or leave `holds` out";
         reader.report.error(table.key_span(keys::HOLDS), Problem::with_help("`holds` has no effect here", help));
     }
-    let long_outages = is_second(&mut table, keys::OUTAGES, ["short", "long"], &mut reader.report);
     let mut vary = BTreeMap::new();
     if let Some(entry) = table.entry(keys::VARY) {
         if entry.item.entries().is_none() {
@@ -85,12 +88,7 @@ pub(crate) fn chaos(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) ->
         }
     }
     table.finish(&mut reader.report);
-    Some(Chaos { max_down, weights, vary, swarm, buggify, holds_all_apis, long_outages, ..chaos })
-}
-
-/// Reads a key with two values, of which the first is the default.
-fn is_second(table: &mut Table<'_>, key: &TypedKey<Custom>, [first, second]: [&str; 2], report: &mut Report) -> bool {
-    table.one_of(key, &[(first, false), (second, true)], report).unwrap_or(false)
+    Some(Chaos { max_down, weights, vary, ..chaos })
 }
 
 fn counts(table: &mut Table<'_>, key: &TypedKey<Custom>, known: &[&str], report: &mut Report) -> BTreeMap<String, u32> {

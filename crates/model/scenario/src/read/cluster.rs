@@ -1,9 +1,9 @@
-//! Reads the keys of `[cluster]` that every system has: the system itself, node counts, aliases, `restart` and flaws.
+//! Reads the keys of `[cluster]` that every system has: the system itself, node counts and flaws.
 
 use plan::diagnostic::unknown;
-use plan::keys::{Custom, TypedKey};
+use plan::keys::TypedKey;
 use plan::tables::cluster::{keys, machines};
-use plan::{Duration, Machines, Problem, System, limits};
+use plan::{Machines, Problem, System, limits};
 
 use super::reader::Reader;
 use crate::help::foreign::Section;
@@ -22,11 +22,9 @@ pub(crate) fn system(document: &Item, report: &mut Report) -> Option<System> {
     report.check(item.span, found.ok_or_else(|| unknown("system", &name, System::ALL.iter().map(|it| it.name()))))
 }
 
-pub(crate) fn nodes(reader: &mut Reader, table: &mut Table<'_>, key: &TypedKey<u32>, required: bool) -> Option<u32> {
-    let count = match required {
-        true => table.required_spanned(key, &mut reader.report)?,
-        false => table.spanned(key, &mut reader.report)?,
-    };
+/// Returns a number of nodes if the table gives a valid one.
+pub(crate) fn nodes(reader: &mut Reader, table: &Table<'_>, key: &TypedKey<u32>, count: u32) -> Option<u32> {
+    let count = table.given(key, &count)?;
     if count.value == 0 || count.value > limits::NODES {
         reader.report.error(count.span, Problem::new(format!("`{key}` must be from 1 to {}", limits::NODES)));
         return None;
@@ -34,18 +32,20 @@ pub(crate) fn nodes(reader: &mut Reader, table: &mut Table<'_>, key: &TypedKey<u
     Some(count.value)
 }
 
-/// Reads `restart`: a delay, or `None` for "never".
-pub(crate) fn restart(
-    reader: &mut Reader,
-    table: &mut Table<'_>,
-    key: &TypedKey<Custom>,
-    default: Duration,
-) -> Option<Duration> {
-    match table.spanned::<String>(key.name(), &mut reader.report) {
-        Some(given) if given.value == "never" => None,
-        Some(given) => reader.report.check(given.span, Duration::parse(&given.value)).or(Some(default)),
-        None => Some(default),
+/// Reads the fields of `[cluster]`. `brokers` is required unless it has a default.
+pub(crate) fn machines(reader: &mut Reader, table: &mut Table<'_>, default_brokers: Option<u32>) -> Machines {
+    table.entry(machines::SYSTEM); // already read by `system`
+    let mut cluster: Machines = reader.section(table);
+    if default_brokers.is_none() {
+        table.require_key(machines::BROKERS, &mut reader.report);
     }
+    cluster.brokers = nodes(reader, table, machines::BROKERS, cluster.brokers).or(default_brokers).unwrap_or(3);
+    reader.names.brokers = cluster.brokers;
+    reader.record_config_locations("cluster", table, keys::CONFIG, &cluster.config);
+    if cluster.tls {
+        reader.record_location("cluster.tls", table.key_span(keys::TLS));
+    }
+    cluster
 }
 
 /// Checks that the broker exists, and has no `[[cluster.broker]]` yet.
@@ -59,10 +59,10 @@ pub(crate) fn check_broker_override(cluster: &Machines, id: u32) -> Result<(), P
     }
 }
 
-pub(crate) fn flaws(reader: &mut Reader, table: &mut Table<'_>, has_controllers: bool) -> Vec<String> {
+pub(crate) fn check_flaws(reader: &mut Reader, table: &Table<'_>, flaws: &[String], has_controllers: bool) {
     let known = reader.names.system.catalogue().flaws;
     let mut names: Vec<String> = Vec::new();
-    for Spanned { value: name, span } in table.elements(keys::FLAWS, &mut reader.report).unwrap_or_default() {
+    for Spanned { value: name, span } in table.given_elements(keys::FLAWS, flaws) {
         let problem = match known.iter().find(|flaw| flaw.name == name) {
             None => Section::Flaws.explain(
                 reader.names.help,
@@ -84,15 +84,5 @@ pub(crate) fn flaws(reader: &mut Reader, table: &mut Table<'_>, has_controllers:
             }
         };
         reader.report.error(span, problem);
-    }
-    names
-}
-
-/// Reads `aliases`, and the keys of `[cluster]` that have a field.
-pub(crate) fn aliases_and_fields(reader: &mut Reader, table: &mut Table<'_>, cluster: &mut Machines) {
-    cluster.aliases = super::program::endpoints::cluster_aliases(reader, table);
-    table.fields(cluster, &mut reader.report);
-    if cluster.tls {
-        reader.record_location("cluster.tls", table.key_span(keys::TLS));
     }
 }

@@ -15,14 +15,6 @@ use crate::table::Table;
 use crate::table::report::Report;
 use crate::table::values::report_wrong_type;
 
-/// Reads the settings under `key`. Returns an empty config if the key is missing.
-pub(crate) fn config(table: &mut Table<'_>, key: &TypedKey<Config>, scope: Scope, report: &mut Report) -> Config {
-    match table.entry(key) {
-        Some(entry) => settings(&entry.item, scope, report),
-        None => Config::new(scope),
-    }
-}
-
 /// Reads a table of settings.
 pub(crate) fn settings(item: &Item, scope: Scope, report: &mut Report) -> Config {
     let (config, others) = settings_except(item, scope, report);

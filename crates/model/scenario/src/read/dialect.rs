@@ -1,6 +1,6 @@
 //! Declares the part of the reader that depends on the kind of broker.
 
-use plan::{Cluster, Consumer, Machines, Payload, Problem, Producer, Selector};
+use plan::{Cluster, Consumer, Payload, Problem, Producer, Selector};
 
 use super::reader::Reader;
 use crate::draw::dialect::Drawing;
@@ -27,8 +27,8 @@ pub(crate) trait Reading: Naming + Drawing {
     }
 
     /// Checks that the cluster can recover if settle heals only these machines.
-    fn check_core(&self, reader: &mut Reader, span: Span, cluster: &Machines, machines: &[String]) {
-        super::quorum::check_quorum(reader, span, cluster, machines);
+    fn check_core(&self, reader: &mut Reader, span: Span, machines: &[String]) {
+        super::quorum::check_quorum(reader, span, machines);
     }
 
     /// Checks that a `hold` fault names frames that exist.

@@ -41,14 +41,11 @@ pub(crate) fn of_queues(reader: &mut Reader, table: &mut Table<'_>, inputs: &[St
 }
 
 fn policy(reader: &mut Reader, table: &mut Table<'_>, source: Source, inputs: &[String]) -> FailurePolicy {
-    let fails = table.value(keys::FAILS, &mut reader.report);
-    let is_for_ever = table.entry(keys::FAILS_FOR).is_some_and(|entry| entry.item.text() == Some("ever"));
-    let fails_for =
-        if is_for_ever { Some(Duration::NEVER) } else { table.optional(keys::FAILS_FOR, &mut reader.report) };
-    let is_spring = table.entry(keys::ON_FAILURE).is_some_and(|entry| entry.item.text() == Some("spring"));
-    let default_retries = if is_spring { SPRING_RETRIES } else { keys::RETRIES.default_value() };
-    let retries = table.optional(keys::RETRIES, &mut reader.report).unwrap_or(default_retries);
-    if retries > limits::RETRIES {
+    let mut policy: FailurePolicy = reader.section(table);
+    if table.text(keys::ON_FAILURE) == Some("spring") && !table.gives(keys::RETRIES) {
+        policy.retries = SPRING_RETRIES;
+    }
+    if policy.retries > limits::RETRIES {
         let message = format!("`retries` must be at most {}", limits::RETRIES);
         reader
             .report
@@ -56,12 +53,14 @@ fn policy(reader: &mut Reader, table: &mut Table<'_>, source: Source, inputs: &[
     }
     // Each destination is used once, and is no input: a record would otherwise circle for ever.
     let mut used = inputs.to_vec();
-    let retry_stages = retry_stages(reader, table, source, &mut used);
-    let on_failure = reaction(reader, table, source, &mut used);
+    policy.retry_stages = retry_stages(reader, table, source, &mut used);
+    policy.on_failure = reaction(reader, table, source, &mut used);
     // Without a pause, endless retries of a record that takes no time would stop the clock.
-    let is_endless = on_failure == Reaction::Retry;
-    let backoff = table.optional(keys::BACKOFF, &mut reader.report).unwrap_or(Duration::from_secs(is_endless.into()));
-    if is_endless && backoff.millis() == 0 {
+    let is_endless = policy.on_failure == Reaction::Retry;
+    if is_endless && !table.gives(keys::BACKOFF) {
+        policy.backoff = Duration::from_secs(1);
+    }
+    if is_endless && policy.backoff.millis() == 0 {
         let problem = Problem::new("with on_failure = \"retry\", `backoff` must be at least 1ms");
         reader.report.error(table.value_span(keys::BACKOFF), problem);
     }
@@ -83,7 +82,7 @@ fn policy(reader: &mut Reader, table: &mut Table<'_>, source: Source, inputs: &[
             Problem::with_help(format!("`{key}` requires `fails`"), "write fails = \"5%\" or fails = [17, 40]");
         reader.report.error(table.key_span(key), problem);
     }
-    FailurePolicy { fails, fails_for, retries, backoff, retry_stages, on_failure }
+    policy
 }
 
 fn retry_stages(reader: &mut Reader, table: &mut Table<'_>, source: Source, used: &mut Vec<String>) -> Vec<RetryStage> {

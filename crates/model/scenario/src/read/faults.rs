@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use plan::diagnostic::{suggest, unknown};
 use plan::fault::ParameterValue;
+use plan::fault::{keys, trigger};
 use plan::settings::Scope;
-use plan::tables::fault::{keys, trigger};
 use plan::tables::{note, reseed};
 use plan::{
     Bandwidth, Condition, Direction, Duration, Fault, FaultKind, FaultType, Keep, Latency, Note, Phases, Problem,
@@ -50,21 +50,17 @@ pub(crate) fn faults(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases)
 }
 
 fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, phases: &Phases) -> Option<Fault> {
-    let id = table.spanned(keys::ID, &mut reader.report);
-    if let Some(id) = &id {
-        reader.report.check(id.span, check_name(&id.value));
-    }
-    let id = id.map(|id| id.value).or(default_id);
-    let (step, has_step) = (super::steps::step(reader, &mut table), table.has(keys::STEP));
+    let mut fault: Fault = reader.section(&mut table);
+    table.check(keys::ID, check_name(&fault.id), &mut reader.report);
+    let has_step = table.has(keys::STEP);
     let is_from_start = has_step && !table.has(trigger::AT) && !table.has(trigger::WHEN) && !table.has(trigger::AFTER);
     let trigger = if is_from_start { Some(Trigger::At(Duration::ZERO)) } else { trigger(reader, &mut table, phases) };
-    let optional = table.value(keys::OPTIONAL, &mut reader.report);
-    let max_down = table.spanned(keys::MAX_DOWN, &mut reader.report);
-    if let Some(limit) = max_down.as_ref().filter(|_| !optional) {
+    if fault.max_down.is_some() && !fault.optional {
         let help = "add `optional = true`: a fault that exceeds `max_down` may be skipped";
-        reader.report.error(limit.span, Problem::with_help("`max_down` requires `optional`", help));
+        reader
+            .report
+            .error(table.value_span(keys::MAX_DOWN), Problem::with_help("`max_down` requires `optional`", help));
     }
-    let max_down = max_down.map(|limit| limit.value);
     let kind = table.required_spanned(keys::KIND, &mut reader.report)?;
     let catalogue = reader.names.system.catalogue();
     // A program's disk can be replaced even if a broker's cannot.
@@ -94,9 +90,11 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
             None => {}
         }
     }
-    let id = id?;
-    reader.record_location(format!("fault.{id}"), kind.span);
-    crate::read::original::upgrades::read(reader, &mut table, &id, fault_type);
+    if !table.gives(keys::ID) {
+        fault.id = default_id?;
+    }
+    reader.record_location(format!("fault.{}", fault.id), kind.span);
+    crate::read::original::upgrades::check(reader, &table, &mut fault.upgrade_to, fault_type);
     let (kind_span, api_span) = (kind.span, table.value_span("api"));
     table.finish(&mut reader.report);
     let kind = FaultKind::from_values(fault_type, given)?;
@@ -119,7 +117,7 @@ fn fault(reader: &mut Reader, mut table: Table<'_>, default_id: Option<String>, 
     reader.report.check(kind_span, crate::names::program_faults::check(&kind, &reader.plan, &is_stub));
     let on_server = crate::names::program_faults::check_servers(&kind, &|name| is_server(reader, name));
     reader.report.check(kind_span, on_server);
-    Some(Fault { id, trigger: trigger?, step, kind, optional, max_down })
+    Some(Fault { trigger: trigger?, kind, ..fault })
 }
 
 fn is_server(reader: &Reader, name: &str) -> bool {
@@ -322,14 +320,12 @@ pub(crate) fn notes(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases) 
     let mut notes = Vec::new();
     for mut table in root.tables("note", &mut reader.report) {
         let trigger = trigger(reader, &mut table, phases);
-        let text = table.required(note::keys::TEXT, &mut reader.report);
-        if text.as_ref().is_some_and(|text| !text.contains_key("en")) {
+        let note: Note = reader.section(&mut table);
+        if table.gives(note::keys::TEXT) && !note.text.contains_key("en") {
             reader.report.error(table.value_span(note::keys::TEXT), Problem::new("a note needs an English text: `en`"));
         }
         table.finish(&mut reader.report);
-        if let (Some(trigger), Some(text)) = (trigger, text) {
-            notes.push(Note { trigger, text });
-        }
+        notes.extend(trigger.map(|trigger| Note { trigger, ..note }));
     }
     notes
 }
@@ -337,14 +333,13 @@ pub(crate) fn notes(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases) 
 pub(crate) fn reseeds(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases) -> Vec<Reseed> {
     let mut reseeds = Vec::new();
     for mut table in root.tables("reseed", &mut reader.report) {
-        let at = table.required_spanned(reseed::keys::AT, &mut reader.report);
-        let reseed: Reseed = table.section(&mut reader.report);
+        let reseed: Reseed = reader.section(&mut table);
         if reseed.seed >= SEED_LIMIT {
             reader.report.error(table.value_span(reseed::keys::SEED), Problem::new("`seed` must be below 2^53"));
         }
-        if let Some(at) = at {
+        if let Some(at) = table.given(reseed::keys::AT, &reseed.at) {
             check_within_chaos(reader, at.span, at.value, phases);
-            reseeds.push(Reseed { at: at.value, ..reseed });
+            reseeds.push(reseed);
         }
         table.finish(&mut reader.report);
     }
@@ -352,13 +347,12 @@ pub(crate) fn reseeds(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases
     reseeds
 }
 
-/// Reads the buggify marks that the file enables.
-pub(crate) fn buggify(reader: &mut Reader, root: &mut Table<'_>) -> Vec<String> {
-    let marks = root.elements(root::BUGGIFY, &mut reader.report).unwrap_or_default();
+/// Checks the buggify marks that the file enables.
+pub(crate) fn check_buggify(reader: &mut Reader, root: &Table<'_>) {
+    let marks = root.given_elements(root::BUGGIFY, &reader.plan.buggify);
     let catalogue = reader.names.system.catalogue();
     let known = || catalogue.buggify.iter().map(|mark| mark.name);
     for mark in marks.iter().filter(|mark| !known().any(|name| name == mark.value)) {
         reader.report.error(mark.span, unknown("buggify mark", &mark.value, known()));
     }
-    marks.into_iter().map(|mark| mark.value).collect()
 }

@@ -1,6 +1,7 @@
 //! Reads the sections of a document into a draft plan, and collects all errors.
 //!
-//! `plan::tables` declares the keys. The code here has the rules between keys, and reads the keys that have no field.
+//! `plan::tables` declares the keys. `fields.rs` reads those that have a field. The other files have the rules between keys,
+//! the syntax of their types, and the keys that have no field.
 
 mod bursts;
 mod caller;
@@ -12,6 +13,7 @@ pub(crate) mod dialect;
 pub(crate) mod expect;
 pub(crate) mod failures;
 mod faults;
+pub(crate) mod fields;
 pub(crate) mod input;
 pub(crate) mod original;
 mod phases;
@@ -26,14 +28,16 @@ mod size;
 mod steps;
 mod stubs;
 pub(crate) mod swarm;
+mod texts;
 pub(crate) mod variants;
 pub(crate) mod volume;
 
-use plan::keys::{Section, TypedKey};
+use plan::keys::{ReadBy, Section, TypedKey};
 use plan::{Chaos, Plan, Problem, SCHEMA, SEED_LIMIT, System, root};
 
 use self::dialect::{Deployment, Dialects};
 pub(crate) use self::expect::CrashPoints;
+use self::fields::Fields;
 use self::reader::Reader;
 use self::variants::Variant;
 use crate::names::rules::check_name;
@@ -77,22 +81,24 @@ fn sections(reader: &mut Reader, document: &Item, choose: ChooseDialects) -> Opt
     check_schema(&mut table, &mut reader.report)?;
     // These tables have been read.
     table.entry(secrets::TABLE);
-    name_and_intent(reader, &mut table);
-    let (seed, schedule_seed) = seeds(reader, &mut table);
+    let mut plan = std::mem::replace(&mut reader.plan, Plan::blank());
+    reader.fields(&mut table, &mut plan);
+    reader.plan = plan;
+    check_name_and_intent(reader, &table);
+    let (seed, schedule_seed) = seeds(reader, &table);
     let is_plan = seed.is_some();
 
     let system = cluster::system(document, &mut reader.report)?;
     reader.set_dialects(choose(document, system));
     reader.dialect.check_document(document, &mut reader.report)?;
-    table.fields(&mut reader.plan, &mut reader.report);
     original::original(reader, &mut table);
     security::users(reader, &mut table);
-    reader.plan.buggify = faults::buggify(reader, &mut table);
+    faults::check_buggify(reader, &table);
     size::check_faults(document, &mut reader.report)?;
 
     nodes(reader, &mut table, document, is_plan);
-    reader.plan.network = whole_table(&mut table, "network", &mut reader.report);
-    reader.plan.disk = whole_table(&mut table, "disk", &mut reader.report);
+    reader.plan.network = whole_table(reader, &mut table, "network");
+    reader.plan.disk = whole_table(reader, &mut table, "disk");
     (reader.names.network, reader.names.disk) = (reader.plan.network.clone(), reader.plan.disk.clone());
     if !reader.plan.has_cluster() && (reader.plan.disk.size.is_some() || reader.plan.disk.bandwidth.is_some()) {
         let message = "`size` and `bandwidth` limit the disks of a cluster, and this scenario has none";
@@ -106,7 +112,7 @@ fn sections(reader: &mut Reader, document: &Item, choose: ChooseDialects) -> Opt
     let chaos = chaos::chaos(reader, &mut table, is_plan);
     let variants = variants::variants(reader, &mut table, is_plan);
     reader.plan.notes = faults::notes(reader, &mut table, &phases);
-    reader.plan.expect = expect::expect(reader, &mut table, &phases, is_plan);
+    reader.plan.expect = expect::expect(reader, &mut table, is_plan);
     reader.plan.control = variants::control(reader, &mut table);
     table.finish(&mut reader.report);
     if !reader.report.is_empty() {
@@ -136,30 +142,24 @@ fn check_schema(table: &mut Table<'_>, report: &mut Report) -> Option<()> {
     Some(())
 }
 
-fn name_and_intent(reader: &mut Reader, table: &mut Table<'_>) {
-    if let Some(name) = table.required_spanned(root::NAME, &mut reader.report) {
-        reader.report.check(name.span, check_name(&name.value));
-        reader.plan.name = name.value;
-    }
-    if let Some(intent) = table.required_spanned(root::INTENT, &mut reader.report) {
-        if intent.value.trim().is_empty() {
-            let problem = Problem::new("the intent is empty: say in a sentence what the scenario shows");
-            reader.report.error(intent.span, problem);
-        }
-        reader.plan.intent = intent.value;
+fn check_name_and_intent(reader: &mut Reader, table: &Table<'_>) {
+    table.check(root::NAME, check_name(&reader.plan.name), &mut reader.report);
+    if table.gives(root::INTENT) && reader.plan.intent.trim().is_empty() {
+        let problem = Problem::new("the intent is empty: say in a sentence what the scenario shows");
+        reader.report.error(table.value_span(root::INTENT), problem);
     }
 }
 
-fn seeds(reader: &mut Reader, table: &mut Table<'_>) -> (Option<u64>, Option<u64>) {
-    let mut read_seed = |key: &TypedKey<u64>| {
-        let seed = table.spanned(key, &mut reader.report)?;
+fn seeds(reader: &mut Reader, table: &Table<'_>) -> (Option<u64>, Option<u64>) {
+    let mut given_seed = |key: &TypedKey<u64>, seed: u64| {
+        let seed = table.given(key, &seed)?;
         if seed.value >= SEED_LIMIT {
             reader.report.error(seed.span, Problem::new(format!("`{key}` must be below 2^53")));
         }
         Some(seed.value)
     };
-    let seed = read_seed(root::SEED);
-    let schedule_seed = read_seed(root::SCHEDULE_SEED);
+    let seed = given_seed(root::SEED, reader.plan.seed);
+    let schedule_seed = given_seed(root::SCHEDULE_SEED, reader.plan.schedule_seed);
     if schedule_seed.is_some() && seed.is_none() {
         let problem = Problem::with_help("`schedule_seed` without `seed`", "a plan has both; a scenario has neither");
         reader.report.error(table.key_span(root::SCHEDULE_SEED), problem);
@@ -174,8 +174,9 @@ fn nodes(reader: &mut Reader, table: &mut Table<'_>, document: &Item, is_plan: b
     server::declare(reader, document);
     reader.plan.stubs = stubs::stubs(reader, table);
     reader.plan.services = program::services::services(reader, table);
-    let Deployment { cluster, producers, consumers } = reader.dialect.deployment(reader, table, is_plan);
-    original::topic_configs(reader, document, cluster.as_ref().map_or(&[], plan::Cluster::topics));
+    let Deployment { mut cluster, producers, consumers } = reader.dialect.deployment(reader, table, is_plan);
+    let topics = cluster.as_mut().and_then(plan::Cluster::topics_mut);
+    original::topic_configs(reader, document, topics.map_or(&mut [], Vec::as_mut_slice));
     reader.plan.cluster = cluster;
     reader.plan.producers = producers;
     reader.plan.consumers = consumers;
@@ -184,10 +185,13 @@ fn nodes(reader: &mut Reader, table: &mut Table<'_>, document: &Item, is_plan: b
 }
 
 /// Reads a table that may be left out, and whose keys all have fields.
-fn whole_table<S: Section>(root: &mut Table<'_>, name: &'static str, report: &mut Report) -> S {
-    let Some(mut table) = root.table(name, report) else { return S::blank() };
-    let section = table.section(report);
-    table.finish(report);
+fn whole_table<S>(reader: &mut Reader, root: &mut Table<'_>, name: &'static str) -> S
+where
+    S: for<'a, 'd> ReadBy<Fields<'a, 'd>>,
+{
+    let Some(mut table) = root.table(name, &mut reader.report) else { return S::blank() };
+    let section = reader.section(&mut table);
+    table.finish(&mut reader.report);
     section
 }
 

@@ -28,10 +28,16 @@ const FIRST_IN_HELP: &[&str] = &[
 pub(super) fn phases(reader: &mut Reader, root: &mut Table<'_>) -> Phases {
     let Some(mut table) = root.table("phases", &mut reader.report) else { return Phases::blank() };
     table.list_first(FIRST_IN_HELP);
-    let mut phases: Phases = table.section(&mut reader.report);
+    let mut phases = Phases::blank();
+    if table.entry(keys::SETTLE).is_some_and(|entry| entry.item.entries().is_some()) {
+        settle_table(reader, &mut table, &mut phases);
+    }
+    reader.fields(&mut table, &mut phases);
     check_length(reader, table.value_span(keys::WARMUP), keys::WARMUP, phases.warmup);
     check_length(reader, table.value_span(keys::CHAOS), keys::CHAOS, phases.chaos);
-    settle(reader, &mut table, &mut phases);
+    if table.gives(keys::SETTLE) {
+        check_length(reader, table.value_span(keys::SETTLE), keys::SETTLE, phases.settle);
+    }
     if phases.ends_early {
         require_programs(reader, &table, keys::ENDS_EARLY, "shorten `settle` instead");
     }
@@ -46,13 +52,10 @@ pub(super) fn phases(reader: &mut Reader, root: &mut Table<'_>) -> Phases {
     phases
 }
 
-/// Reads `settle`, which is a duration or a table.
-fn settle(reader: &mut Reader, parent: &mut Table<'_>, phases: &mut Phases) {
-    let is_table = parent.entry(keys::SETTLE).is_some_and(|entry| entry.item.entries().is_some());
-    if !is_table {
-        phases.settle = parent.value(keys::SETTLE, &mut reader.report);
-        check_length(reader, parent.value_span(keys::SETTLE), keys::SETTLE, phases.settle);
-    } else if let Some(mut table) = parent.table(keys::SETTLE, &mut reader.report) {
+/// Reads `settle` if it is a table and not a duration.
+fn settle_table(reader: &mut Reader, parent: &mut Table<'_>, phases: &mut Phases) {
+    parent.take(keys::SETTLE);
+    if let Some(mut table) = parent.table(keys::SETTLE, &mut reader.report) {
         if let Some(duration) = table.required(settle::FOR, &mut reader.report) {
             phases.settle = duration;
             check_length(reader, table.value_span(settle::FOR), keys::SETTLE, duration);
@@ -69,8 +72,7 @@ fn live_core(reader: &mut Reader, table: &mut Table<'_>) -> Core {
         return Core::Random;
     }
     let names = table.optional(settle::CORE, &mut reader.report).unwrap_or_default();
-    let cluster = reader.plan.machines().clone();
-    reader.dialect.check_core(reader, entry.item.span, &cluster, &names);
+    reader.dialect.check_core(reader, entry.item.span, &names);
     Core::Nodes(names)
 }
 

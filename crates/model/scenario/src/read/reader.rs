@@ -23,6 +23,8 @@ pub(crate) struct Reader {
     pub(crate) mentions: Mentions,
     /// The source of each setting that has been passed to the original: 0 for the file, or the number of a flag.
     pub(crate) original_sources: BTreeMap<String, usize>,
+    /// The settings for the original that have been read, by topic, until the topics exist.
+    pub(crate) original_topic_configs: BTreeMap<String, BTreeMap<String, String>>,
     pub(crate) crash_points: super::CrashPoints,
     /// The spans of `depends_on` and `health`, by program or server.
     pub(crate) start_keys: BTreeMap<String, [Span; 2]>,
@@ -64,6 +66,7 @@ impl Reader {
             plan: Plan::blank(),
             mentions: Mentions::default(),
             original_sources: BTreeMap::new(),
+            original_topic_configs: BTreeMap::new(),
             crash_points: super::CrashPoints::None,
             start_keys: BTreeMap::new(),
             single_instances: Vec::new(),

@@ -13,15 +13,14 @@ use crate::syntax::document::{Item, Node};
 use crate::syntax::span::Span;
 use crate::table::Table;
 use crate::table::files::Files;
-use crate::table::report::Report;
 
 /// The key of the tables.
 pub(super) const TABLE: &str = "secret";
 
 /// Gives the plan its secrets, and returns the document with their values. `None` if one that the document refers to is missing.
 pub(super) fn resolve<'d>(reader: &mut Reader, document: &'d Item) -> Option<Cow<'d, Item>> {
+    let mut secrets = declared(reader, document)?;
     let report = &mut reader.report;
-    let mut secrets = declared(document, report)?;
     let mut referenced = BTreeMap::new();
     add_references(&mut referenced, document);
     for (name, span) in &referenced {
@@ -51,12 +50,12 @@ pub(super) fn resolve<'d>(reader: &mut Reader, document: &'d Item) -> Option<Cow
 }
 
 /// The entries of `[[secret]]`, each with the span of its name.
-fn declared(document: &Item, report: &mut Report) -> Option<Vec<(Secret, Span)>> {
+fn declared(reader: &mut Reader, document: &Item) -> Option<Vec<(Secret, Span)>> {
     let mut secrets: Vec<(Secret, Span)> = Vec::new();
-    for mut table in Table::root(document, report)?.tables(TABLE, report) {
-        let name = table.required_spanned(keys::NAME, report);
-        let secret: Secret = table.section(report);
-        table.finish(report);
+    for mut table in Table::root(document, &mut reader.report)?.tables(TABLE, &mut reader.report) {
+        let secret: Secret = reader.section(&mut table);
+        let name = table.given(keys::NAME, &secret.name);
+        table.finish(&mut reader.report);
         let Some(name) = name else { continue };
         let problem = if !is_valid_name(&name.value) {
             Some("a secret's name may have letters, digits and `_`".to_owned())
@@ -70,8 +69,8 @@ fn declared(document: &Item, report: &mut Report) -> Option<Vec<(Secret, Span)>>
             None
         };
         match problem {
-            Some(message) => report.error(name.span, Problem::new(message)),
-            None => secrets.push((Secret { name: name.value, ..secret }, name.span)),
+            Some(message) => reader.report.error(name.span, Problem::new(message)),
+            None => secrets.push((secret, name.span)),
         }
     }
     Some(secrets)

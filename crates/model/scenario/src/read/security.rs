@@ -5,15 +5,17 @@ use plan::{Problem, User, limits};
 
 use super::reader::Reader;
 use crate::table::Table;
-use crate::table::values::Spanned;
 
 pub(crate) fn users(reader: &mut Reader, root: &mut Table<'_>) {
     let tables = root.limited_tables("user", "users", limits::USERS, &mut reader.report);
     for mut table in tables {
-        let name = table.required_spanned(user::NAME, &mut reader.report);
-        let password = table.required(user::PASSWORD, &mut reader.report);
+        let User { name, password } = reader.section(&mut table);
+        let is_complete = table.gives(user::NAME) && table.gives(user::PASSWORD);
+        let span = table.value_span(user::NAME);
         table.finish(&mut reader.report);
-        let (Some(Spanned { value: name, span }), Some(password)) = (name, password) else { continue };
+        if !is_complete {
+            continue;
+        }
         reader.record_location(format!("user.{name}"), span);
         let user = match reader.plan.users.iter().any(|user| user.name == name) {
             true => Err(format!("duplicate user `{name}`")),

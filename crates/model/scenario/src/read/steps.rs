@@ -1,21 +1,31 @@
 //! Reads the `step` of a fault.
 
 use plan::diagnostic::unknown;
+use plan::fault;
 use plan::fault::step::keys;
-use plan::tables::fault;
+use plan::keys::TypedKey;
 use plan::{AtStep, FaultKind, FaultType, Problem, Selector};
 
+use super::fields::ReadKey;
 use super::reader::Reader;
+use crate::syntax::document::Item;
 use crate::table::Table;
 
-pub(super) fn step(reader: &mut Reader, fault: &mut Table<'_>) -> Option<AtStep> {
+impl ReadKey for Option<AtStep> {
+    fn read_key(reader: &mut Reader, fault: &mut Table<'_>, _: &TypedKey<Self>, _: &Item) -> Option<Self> {
+        Some(step(reader, fault))
+    }
+}
+
+fn step(reader: &mut Reader, fault: &mut Table<'_>) -> Option<AtStep> {
     let mut table = fault.table(fault::keys::STEP, &mut reader.report)?;
     if fault.has(fault::trigger::WHEN) {
         reader
             .report
             .error(fault.key_span(fault::trigger::WHEN), Problem::new("`step` and `when` are mutually exclusive"));
     }
-    let service = table.required_spanned(keys::SERVICE, &mut reader.report);
+    let mut step: AtStep = reader.section(&mut table);
+    let service = table.given(keys::SERVICE, &step.service);
     if let Some(service) = service.as_ref().filter(|it| reader.plan.program(&it.value).is_none()) {
         let programs = reader.plan.programs().map(|program| program.service.as_str());
         reader.report.error(service.span, unknown("service with a `command`", &service.value, programs));
@@ -25,7 +35,6 @@ pub(super) fn step(reader: &mut Reader, fault: &mut Table<'_>) -> Option<AtStep>
         let help = "give one of them the step's name, as `odradek sweep FILE --crash-points` lists it";
         reader.report.error(table.span, Problem::with_help("a step needs either `before` or `after`", help));
     }
-    let mut step: AtStep = table.section(&mut reader.report);
     if step.nth == 0 {
         reader.report.error(table.value_span(keys::NTH), Problem::new("`nth` must be at least 1"));
     }
@@ -37,7 +46,7 @@ pub(super) fn step(reader: &mut Reader, fault: &mut Table<'_>) -> Option<AtStep>
         reader.report.error(table.key_span(keys::STALL), problem);
     }
     table.finish(&mut reader.report);
-    step.service = service?.value;
+    service?;
     step.is_before = before.is_some();
     step.name = before.or(after)?;
     Some(step)
@@ -78,8 +87,9 @@ fn check_added_broker(reader: &Reader, node: &Selector) -> Result<(), Problem> {
         let help = "count the new broker in `brokers`, and write for example node = \"broker-4\"";
         return Err(Problem::with_help("`add-broker` needs the name of one broker", help));
     };
-    if cluster.combined && id <= cluster.controllers {
-        let help = format!("add a broker whose id is above {}", cluster.controllers);
+    let quorum = reader.plan.quorum();
+    if quorum.combined && id <= quorum.controllers {
+        let help = format!("add a broker whose id is above {}", quorum.controllers);
         return Err(Problem::with_help(format!("broker-{id} is a controller, and the quorum cannot change"), help));
     }
     for topic in reader.plan.topics() {

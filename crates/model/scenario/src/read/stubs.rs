@@ -4,8 +4,10 @@ use plan::keys::{Section, TypedKey};
 use plan::tables::stub::{keys, route};
 use plan::{Problem, Stub, StubPreset, StubRoute, limits};
 
+use super::fields::ReadKey;
 use super::reader::Reader;
 use crate::names::rules::{check_name, check_selectable};
+use crate::syntax::document::Item;
 use crate::table::Table;
 use crate::table::values::{Spanned, one_of};
 
@@ -20,27 +22,25 @@ pub(crate) fn stubs(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Stub> {
 }
 
 fn stub(reader: &mut Reader, mut table: Table<'_>) -> Stub {
-    let name = table.required_spanned(keys::NAME, &mut reader.report).map(|Spanned { value, span }| {
+    let mut stub: Stub = reader.section(&mut table);
+    if let Some(Spanned { value, span }) = table.given(keys::NAME, &stub.name) {
         let result = check_host_name(reader, &value);
         reader.report.check(span, result);
         reader.record_location(format!("stub.{value}"), span);
-        reader.names.stubs.insert(value.clone());
-        value
-    });
-    let name = name.unwrap_or_default();
-    let preset = preset(reader, &mut table, &name);
-    let mut stub: Stub = table.section(&mut reader.report);
-    let default_port = match &preset {
-        Some(StubPreset::Smtp { .. }) if stub.tls => SMTPS_PORT,
-        Some(preset) => preset.default_port(),
-        None if stub.tls => HTTPS_PORT,
-        None => DEFAULT_PORT,
-    };
-    stub.port = table.optional(keys::PORT, &mut reader.report).unwrap_or(default_port);
-    stub.routes = routes(reader, &mut table, &name);
-    stub.aliases = super::program::endpoints::aliases(reader, &mut table, keys::ALIASES, &name);
-    stub.name = name;
-    stub.preset = preset;
+        reader.names.stubs.insert(value);
+    }
+    stub.preset = preset(reader, &mut table, &stub.name);
+    if !table.gives(keys::PORT) {
+        stub.port = match &stub.preset {
+            Some(StubPreset::Smtp { .. }) if stub.tls => SMTPS_PORT,
+            Some(preset) => preset.default_port(),
+            None if stub.tls => HTTPS_PORT,
+            None => DEFAULT_PORT,
+        };
+    }
+    if !table.has(keys::PRESET) && !table.has(keys::ROUTES) {
+        stub.routes = vec![default_route(&stub.name)];
+    }
     reader.names.facts.extend(stub.facts().map(str::to_owned));
     if !matches!(stub.preset, Some(StubPreset::Smtp { .. })) {
         reject_smtp_keys(reader, &mut table);
@@ -60,8 +60,12 @@ fn preset(reader: &mut Reader, table: &mut Table<'_>, stub: &str) -> Option<Stub
 }
 
 fn smtp(reader: &mut Reader, table: &mut Table<'_>, stub: &str) -> StubPreset {
+    let fact = table.spanned(keys::FACT, &mut reader.report);
+    if let Some(fact) = &fact {
+        reader.report.check(fact.span, check_name(&fact.value));
+    }
     StubPreset::Smtp {
-        fact: text(reader, table, keys::FACT, check_name).unwrap_or_else(|| stub.to_owned()),
+        fact: fact.map_or_else(|| stub.to_owned(), |fact| fact.value),
         latency: table.value(keys::LATENCY, &mut reader.report),
     }
 }
@@ -76,17 +80,15 @@ fn reject_smtp_keys(reader: &mut Reader, table: &mut Table<'_>) {
     }
 }
 
-fn routes(reader: &mut Reader, table: &mut Table<'_>, stub: &str) -> Vec<StubRoute> {
-    let tables = table.limited_tables(keys::ROUTES, "routes", limits::ROUTES, &mut reader.report);
-    match (table.has(keys::PRESET), table.has(keys::ROUTES)) {
-        (false, false) => vec![default_route(stub)],
-        (false, true) => tables.into_iter().map(|table| route(reader, table, stub)).collect(),
-        (true, false) => Vec::new(),
-        (true, true) => {
+impl ReadKey for Vec<StubRoute> {
+    fn read_key(reader: &mut Reader, table: &mut Table<'_>, key: &TypedKey<Self>, _: &Item) -> Option<Self> {
+        let tables = table.limited_tables(key, "routes", limits::ROUTES, &mut reader.report);
+        if table.has(keys::PRESET) {
             let problem = Problem::with_help("a stub with `preset` has no `routes`", "remove one of the two");
-            reader.report.error(table.key_span(keys::ROUTES), problem);
-            Vec::new()
+            return reader.report.check(table.key_span(key), Err(problem));
         }
+        let stub = table.text(keys::NAME).unwrap_or_default();
+        Some(tables.into_iter().map(|table| route(reader, table, stub)).collect())
     }
 }
 
@@ -117,13 +119,13 @@ fn default_route(stub: &str) -> StubRoute {
 
 fn route(reader: &mut Reader, mut table: Table<'_>, stub: &str) -> StubRoute {
     let mut route = default_route(stub);
-    table.fields(&mut route, &mut reader.report);
+    reader.fields(&mut table, &mut route);
     if let Some(method) = &mut route.method {
         reader.report.check(table.value_span(route::METHOD), check_method(method));
         method.make_ascii_uppercase();
     }
     reader.report.check(table.value_span(route::PATH), check_path(&route.path));
-    route.fact = text(reader, &mut table, route::FACT, check_name).unwrap_or(route.fact);
+    table.check(route::FACT, check_name(&route.fact), &mut reader.report);
     table.finish(&mut reader.report);
     route
 }
@@ -148,15 +150,4 @@ fn check_path(path: &str) -> Result<(), Problem> {
              one whole segment may be `{id}`",
         )),
     }
-}
-
-pub(crate) fn text(
-    reader: &mut Reader,
-    table: &mut Table<'_>,
-    key: &TypedKey<String>,
-    check: fn(&str) -> Result<(), Problem>,
-) -> Option<String> {
-    let Spanned { value, span } = table.spanned(key, &mut reader.report)?;
-    reader.report.check(span, check(&value));
-    Some(value)
 }

@@ -10,19 +10,16 @@ use crate::syntax::document::{Item, Node};
 use crate::table::Table;
 use crate::table::values::Spanned;
 
-/// Reads the names of the families of settings.
-pub(super) fn swarm(reader: &mut Reader, chaos: &mut Table<'_>) -> Vec<String> {
+/// Checks the names of the families of settings.
+pub(super) fn check(reader: &mut Reader, chaos: &Table<'_>, names: &[String]) {
     let known = families(reader.dialect);
-    let mut names = Vec::new();
-    for Spanned { value: name, span } in chaos.elements(keys::SWARM, &mut reader.report).unwrap_or_default() {
+    for (index, Spanned { value: name, span }) in chaos.given_elements(keys::SWARM, names).into_iter().enumerate() {
         if !known.contains(&name.as_str()) {
             reader.report.error(span, unknown("family of settings", &name, known.iter().copied()));
-        } else if names.contains(&name) {
+        } else if names[..index].contains(&name) {
             reader.report.error(span, Problem::new(format!("duplicate family `{name}`")));
         }
-        names.push(name);
     }
-    names
 }
 
 /// Whether `[chaos] swarm` names this family. The cluster is read before `[chaos]`, and needs to know.

@@ -1,111 +1,64 @@
-//! Reads the keys that are declared with a field, without a rule of their own.
+//! Tracks the keys that have been read into their fields, for the rules that check them.
 
-use plan::keys::{Declaration, Section, ValueSource};
-use plan::{Bandwidth, Distribution, Duration, Latency, Range, Rate, Ratio, Size, System};
+use plan::Problem;
+use plan::keys::TypedKey;
 
 use super::Table;
+use super::key::KeyName;
 use super::report::Report;
-use super::values::{Read, integer, one_of};
-use crate::syntax::document::Item;
+use super::values::{Read, Spanned};
+use crate::syntax::document::{Item, Node};
 
 impl<'d> Table<'d> {
-    /// Sets those fields of a struct that are keys of this table. A missing or invalid key leaves its field as it is.
-    pub(crate) fn fields<S: Section>(&mut self, section: &mut S, report: &mut Report) {
-        for field in S::FIELD_KEYS {
-            if let Some(item) = self.field_value(field.declaration, report.system) {
-                (field.read)(section, &mut FieldValue { item, key: field.declaration, report });
-            }
+    /// Returns the value of a key, which no field gets afterwards.
+    pub(crate) fn take(&mut self, key: impl KeyName) -> Option<&'d Item> {
+        self.taken.push(key.name());
+        Some(&self.entry(key)?.item)
+    }
+
+    /// Whether [`Table::take`] has been called for the key.
+    pub(crate) fn is_taken(&self, key: impl KeyName) -> bool {
+        self.taken.contains(&key.name())
+    }
+
+    /// Notes that the key's field has the value from the file.
+    pub(crate) fn set_given(&mut self, key: impl KeyName) {
+        self.given.push(key.name());
+    }
+
+    /// Whether the key's field has the value from the file, which is so unless the key is missing or invalid.
+    pub(crate) fn gives(&self, key: impl KeyName) -> bool {
+        self.given.contains(&key.name())
+    }
+
+    /// The key's field with its span, if the table [gives](Table::gives) it.
+    pub(crate) fn given<T: Clone>(&self, key: &TypedKey<T>, field: &T) -> Option<Spanned<T>> {
+        self.gives(key).then(|| Spanned { value: field.clone(), span: self.value_span(key) })
+    }
+
+    /// Like [`Table::given`], for each element of a list.
+    pub(crate) fn given_elements<T: Clone>(&self, key: &TypedKey<Vec<T>>, field: &[T]) -> Vec<Spanned<T>> {
+        let Some(Node::Array(items)) = self.find(key.name()).map(|entry| &entry.item.node) else { return Vec::new() };
+        if !self.gives(key) {
+            return Vec::new();
+        }
+        field.iter().zip(items).map(|(value, item)| Spanned { value: value.clone(), span: item.span }).collect()
+    }
+
+    /// Reports the problem of a key's field at its value, if the table [gives](Table::gives) it.
+    pub(crate) fn check(&self, key: impl KeyName, result: Result<(), Problem>, report: &mut Report) {
+        if self.gives(key) {
+            report.check(self.value_span(key), result);
         }
     }
 
-    /// A struct with the fields that [`Table::fields`] reads. All others are blank.
-    pub(crate) fn section<S: Section>(&mut self, report: &mut Report) -> S {
-        let mut section = S::blank();
-        self.fields(&mut section, report);
-        section
+    /// Reports a key if it is missing. That is for a key that only some tables require.
+    pub(crate) fn require_key<T: Read>(&mut self, key: &TypedKey<T>, report: &mut Report) {
+        self.require(key.name(), T::EXPECTED, report);
     }
 
-    /// The value of a key, if the table may have that key with this system.
-    fn field_value(&mut self, key: &Declaration, system: System) -> Option<&'d Item> {
-        if !self.declared(system)?.has_key(key.name) {
-            return None;
-        }
-        Some(&self.entry(key.name)?.item)
-    }
-}
-
-/// The value of one key in the document.
-struct FieldValue<'a> {
-    item: &'a Item,
-    key: &'a Declaration,
-    report: &'a mut Report,
-}
-
-impl FieldValue<'_> {
-    fn read<T: Read>(&mut self) -> Option<T> {
-        T::read_within(self.item, self.key.name, self.key.limit, self.report)
-    }
-}
-
-impl ValueSource for FieldValue<'_> {
-    fn boolean(&mut self) -> Option<bool> {
-        self.read()
-    }
-
-    fn count(&mut self) -> Option<u32> {
-        self.read()
-    }
-
-    fn number(&mut self) -> Option<u64> {
-        self.read()
-    }
-
-    fn text(&mut self) -> Option<String> {
-        self.read()
-    }
-
-    fn texts(&mut self) -> Option<Vec<String>> {
-        self.read()
-    }
-
-    fn duration(&mut self) -> Option<Duration> {
-        self.read()
-    }
-
-    fn rate(&mut self) -> Option<Rate> {
-        self.read()
-    }
-
-    fn size(&mut self) -> Option<Size> {
-        self.read()
-    }
-
-    fn ratio(&mut self) -> Option<Ratio> {
-        self.read()
-    }
-
-    fn bandwidth(&mut self) -> Option<Bandwidth> {
-        self.read()
-    }
-
-    fn latency(&mut self) -> Option<Latency> {
-        self.read()
-    }
-
-    fn range(&mut self) -> Option<Range> {
-        self.read()
-    }
-
-    fn distribution(&mut self) -> Option<Distribution> {
-        self.read()
-    }
-
-    fn integer(&mut self, min: i64, max: i64) -> Option<i64> {
-        integer(self.item, self.key.name, self.key.limit, (min, max), self.report)
-    }
-
-    fn choice(&mut self, names: &[&str]) -> Option<usize> {
-        let indexes: Vec<(&str, usize)> = names.iter().copied().zip(0..).collect();
-        one_of(self.item, &format!("value for `{}`", self.key.name), &indexes, self.report)
+    /// The value of a key if it is a text. Reports nothing.
+    pub(crate) fn text(&self, key: impl KeyName) -> Option<&'d str> {
+        self.find(key.name())?.item.text()
     }
 }

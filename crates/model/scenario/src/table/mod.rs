@@ -27,6 +27,10 @@ pub(crate) struct Table<'d> {
     /// The path in [`plan::TABLES`], such as `cluster.broker`; `None` for a table that is a value.
     path: Option<String>,
     known: Vec<&'static str>,
+    /// See [`Table::take`].
+    taken: Vec<&'static str>,
+    /// See [`Table::gives`].
+    given: Vec<&'static str>,
 }
 
 impl<'d> Table<'d> {
@@ -40,7 +44,15 @@ impl<'d> Table<'d> {
                 } else {
                     Span { end: item.span.start, ..item.span }
                 };
-                Some(Table { entries, span, label, path: None, known: Vec::new() })
+                Some(Table {
+                    entries,
+                    span,
+                    label,
+                    path: None,
+                    known: Vec::new(),
+                    taken: Vec::new(),
+                    given: Vec::new(),
+                })
             }
             None => {
                 report_wrong_type(item, &format!("{label} must be a table"), report);
@@ -117,7 +129,8 @@ impl<'d> Table<'d> {
         self.optional(key, report)
     }
 
-    fn require(&mut self, name: &'static str, expected: &str, report: &mut Report) -> Option<&'d Entry> {
+    /// Returns the entry of a key, or reports that it is missing. `expected` describes its value.
+    pub(crate) fn require(&mut self, name: &'static str, expected: &str, report: &mut Report) -> Option<&'d Entry> {
         let entry = self.entry(name);
         if entry.is_none() {
             report.error(self.span, Problem::new(format!("`{name}` is missing in {} ({expected})", self.label)));
@@ -140,15 +153,6 @@ impl<'d> Table<'d> {
     /// The elements of a list that may be left out, each with its span.
     pub(crate) fn elements<T: Read>(&mut self, key: &TypedKey<Vec<T>>, report: &mut Report) -> Option<Vec<Spanned<T>>> {
         self.optional(key.name(), report)
-    }
-
-    /// Like [`Table::elements`], for a required list.
-    pub(crate) fn required_elements<T: Read>(
-        &mut self,
-        key: &TypedKey<Vec<T>>,
-        report: &mut Report,
-    ) -> Option<Vec<Spanned<T>>> {
-        self.required(key.name(), report)
     }
 
     /// The value of a key that is one of several words, or else its default.
@@ -209,7 +213,7 @@ impl<'d> Table<'d> {
     }
 
     /// The table in the grammar of this system; `None` for a table that is a value.
-    fn declared(&self, system: System) -> Option<&'static plan::keys::Table> {
+    pub(crate) fn declared(&self, system: System) -> Option<&'static plan::keys::Table> {
         plan::find_table(system, self.path.as_deref()?)
     }
 

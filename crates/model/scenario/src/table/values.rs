@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use plan::diagnostic::unknown;
-use plan::keys::Limit;
+use plan::keys::{Choice, Limit};
+use plan::matching::Per;
 use plan::{
-    Bandwidth, Condition, Distribution, Duration, Failures, Latency, Problem, Range, Rate, Ratio, Selector, Size,
-    limits,
+    Ack, Bandwidth, Commit, CommitOffset, Condition, Distribution, Duration, ExchangeType, Failures, Latency, Problem,
+    QueueType, Range, Rate, Ratio, Selector, Size, Times, limits,
 };
 
 use super::Table;
@@ -106,10 +107,10 @@ macro_rules! read_integers {
     )*};
 }
 
-read_integers!(u16, i32);
+read_integers!(u8, u16, i32);
 
 /// Reads a whole number within the key's limit, or else within the range of its type.
-pub(super) fn integer<T: TryFrom<i64>>(
+fn integer<T: TryFrom<i64>>(
     item: &Item,
     key: &str,
     limit: Limit,
@@ -173,14 +174,29 @@ fn parse_text<T: Read>(
     report.check(item.span, parse(text))
 }
 
+impl<T: Read> Read for Option<T> {
+    const EXPECTED: &'static str = T::EXPECTED;
+    fn read(item: &Item, report: &mut Report) -> Option<Self> {
+        T::read(item, report).map(Some)
+    }
+
+    fn read_within(item: &Item, key: &str, limit: Limit, report: &mut Report) -> Option<Self> {
+        T::read_within(item, key, limit, report).map(Some)
+    }
+}
+
 impl<T: Read> Read for Vec<T> {
     const EXPECTED: &'static str = "a list";
     fn read(item: &Item, report: &mut Report) -> Option<Self> {
+        Self::read_within(item, "this", Limit::None, report)
+    }
+
+    fn read_within(item: &Item, key: &str, limit: Limit, report: &mut Report) -> Option<Self> {
         let Node::Array(items) = &item.node else {
             report_wrong_type(item, "expected a list in brackets", report);
             return None;
         };
-        let values: Vec<Option<T>> = items.iter().map(|item| T::read(item, report)).collect();
+        let values: Vec<Option<T>> = items.iter().map(|item| T::read_within(item, key, limit, report)).collect();
         values.into_iter().collect()
     }
 }
@@ -306,6 +322,31 @@ pub(crate) fn one_of<T: Copy>(item: &Item, kind: &str, names: &[(&str, T)], repo
     let text = String::read(item, report)?;
     let found = names.iter().find(|(name, _)| *name == text).map(|(_, value)| *value);
     report.check(item.span, found.ok_or_else(|| unknown(kind, &text, names.iter().map(|(name, _)| *name))))
+}
+
+/// Implements [`Read`] for enums whose values are words.
+macro_rules! read_choices {
+    ($($type:ty),*) => {$(
+        impl Read for $type {
+            const EXPECTED: &'static str = String::EXPECTED;
+            fn read(item: &Item, report: &mut Report) -> Option<Self> {
+                one_of(item, "value", &Self::choices(), report)
+            }
+
+            fn read_within(item: &Item, key: &str, _: Limit, report: &mut Report) -> Option<Self> {
+                one_of(item, &format!("value for `{key}`"), &Self::choices(), report)
+            }
+        }
+    )*};
+}
+
+read_choices!(Ack, CommitOffset, ExchangeType, Per, QueueType, Times);
+
+impl Read for Commit {
+    const EXPECTED: &'static str = String::EXPECTED;
+    fn read(item: &Item, report: &mut Report) -> Option<Self> {
+        one_of(item, "commit mode", &Commit::choices(), report)
+    }
 }
 
 impl Read for Failures {

@@ -1,7 +1,7 @@
 //! The table `[original]`, the settings that are passed to an original, and `upgrade_to`.
 
 use odradek_scenario::{Destination, Properties, Scenario};
-use plan::{Original, Plan, Scope, Trigger};
+use plan::{Plan, Scope, Trigger};
 
 use crate::support::overrides;
 
@@ -55,7 +55,7 @@ fn with_a_release_other_settings_are_passed_with_one_warning_that_has_no_values(
     ];
     let plan = plan(KAFKA, &set);
     assert_eq!(plan.original.config["num.network.threads"], "2");
-    assert_eq!(plan.original.topic_configs["shop.orders"]["segment.index.bytes"], "1024");
+    assert_eq!(plan.original_topic_configs()["shop.orders"]["segment.index.bytes"], "1024");
     let listed = "audit.password, num.network.threads, segment.index.bytes of shop.orders";
     assert!(matches!(warnings(&plan).as_slice(), [only] if only.ends_with(listed)), "{:?}", warnings(&plan));
     assert!(!format!("{:?}", odradek_scenario::warnings(&plan)).contains("hunter2"));
@@ -106,7 +106,10 @@ fn a_flag_replaces_a_passed_setting_of_the_file_and_the_file_may_not_repeat_one(
 #[test]
 fn an_upgrade_needs_a_release_and_a_fault_that_restarts_the_cluster() {
     const UPGRADE: &str = "fault.f.upgrade_to=4.3.3";
-    assert_eq!(plan(KAFKA, &[RELEASE, UPGRADE, "fault.f.node=any(controllers)"]).original.upgrades["f"], "4.3.3");
+    assert_eq!(
+        plan(KAFKA, &[RELEASE, UPGRADE, "fault.f.node=any(controllers)"]).faults[0].upgrade_to.as_deref(),
+        Some("4.3.3")
+    );
     assert_refused(KAFKA, &[UPGRADE], "`upgrade_to` needs an original broker");
     assert_refused(KAFKA, &[RELEASE, UPGRADE, "fault.f.node=shop-0"], "only to brokers and metadata nodes");
     let of_store =
@@ -118,9 +121,9 @@ fn an_upgrade_needs_a_release_and_a_fault_that_restarts_the_cluster() {
 #[test]
 fn folders_and_files_are_relative_to_the_scenario_but_versions_and_names_stay() {
     let set = ["original.release=kafka", "fault.f.upgrade_to=4.3.3", "original.plugins=[\"jars\", \"../a.jar\"]"];
-    let original = plan(KAFKA, &set).original;
-    assert_eq!(original.releases().collect::<Vec<_>>(), ["/app/kafka", "4.3.3"]);
-    assert_eq!(original.plugins, ["/app/jars", "/a.jar"]);
+    let kafka = plan(KAFKA, &set);
+    assert_eq!(kafka.original_releases().collect::<Vec<_>>(), ["/app/kafka", "4.3.3"]);
+    assert_eq!(kafka.original.plugins, ["/app/jars", "/a.jar"]);
     let original = plan(RABBITMQ, &["original.release=./4.2.5", "original.plugins=[\"a_b\", \"c.ez\"]"]).original;
     assert_eq!(
         (original.release.unwrap(), original.plugins),
@@ -147,7 +150,7 @@ fn a_properties_file_passes_its_other_settings_but_no_addresses_secrets_or_mista
     let text = "num.network.threads=2\nmax.connections=9\nmax.connections.per.ip=3\nlisteners=SSL://:1\n\
                 ssl.keystore.location=/k\naudit.password=hunter2\nmin.insync.replica=2\nmin.insync.replicas=2\n";
     let properties = Properties::parse(text, Scope::Cluster).unwrap();
-    let change = properties.pass_to(Destination::CLUSTER, &mut Original::default()).unwrap();
+    let change = properties.pass_to(Destination::CLUSTER, &mut odradek_scenario::PassedSettings::default()).unwrap();
     let config = plan(KAFKA, &[&change, RELEASE]).original.config;
     assert_eq!(Vec::from_iter(config.keys()), ["max.connections", "max.connections.per.ip", "num.network.threads"]);
     let warnings = format!("{:?}", properties.warnings_on_original("f", Scope::Cluster));

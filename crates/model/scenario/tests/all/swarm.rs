@@ -46,10 +46,10 @@ fn every_plan_of_the_search_set_round_trips_and_has_no_warnings() {
 #[ignore = "slow"]
 fn the_search_set_runs_in_the_mode_that_the_command_line_names() {
     for text in &search_set() {
-        assert!(resolve_seeds(text, &["cluster.controllers=3"], 4).iter().all(|plan| plan.machines().controllers == 3));
+        assert!(resolve_seeds(text, &["cluster.controllers=3"], 4).iter().all(|plan| plan.quorum().controllers == 3));
         if !text.contains("share_group") {
             assert!(
-                resolve_seeds(text, &["cluster.controllers=0"], 4).iter().all(|plan| plan.machines().zookeepers == 3)
+                resolve_seeds(text, &["cluster.controllers=0"], 4).iter().all(|plan| plan.quorum().zookeepers == 3)
             );
         }
     }
@@ -60,7 +60,7 @@ fn the_search_set_runs_in_the_mode_that_the_command_line_names() {
 fn a_flaw_of_kraft_gets_quorums_of_every_size_and_no_zookeeper() {
     let flaw = plan::FLAWS.iter().find(|it| it.implemented && it.needs_controllers()).unwrap();
     let plans = resolve_seeds(OPEN, &[&format!("cluster.flaws=[\"{}\"]", flaw.name)], 60);
-    let sizes: BTreeSet<u32> = plans.iter().map(|plan| plan.machines().controllers).collect();
+    let sizes: BTreeSet<u32> = plans.iter().map(|plan| plan.quorum().controllers).collect();
     assert_eq!(sizes, BTreeSet::from([1, 3, 5]));
 }
 
@@ -70,8 +70,8 @@ fn each_family_is_drawn_in_some_seeds_and_keeps_its_defaults_in_others() {
     let plans = resolve_seeds(OPEN, &[], 80);
     let gives = |plan: &Plan, setting| plan.machines().config.gives(setting);
     let properties: [&dyn Fn(&Plan) -> bool; 10] = [
-        &|plan| plan.machines().zookeepers > 0,
-        &|plan| plan.machines().combined,
+        &|plan| plan.quorum().zookeepers > 0,
+        &|plan| plan.quorum().combined,
         &|plan| plan.topics()[0].partitions >= 8,
         &|plan| gives(plan, "replica.lag.time.max.ms"),
         &|plan| gives(plan, "metadata.max.retention.bytes") || gives(plan, "snapCount"),
@@ -136,7 +136,7 @@ fn a_given_value_is_kept_and_drawn_values_fit_it() {
         "phases.settle=33s",
     ];
     for plan in resolve_seeds(OPEN, &given, 30) {
-        assert_eq!((plan.machines().zookeepers, plan.machines().brokers, plan.topics()[0].partitions), (5, 4, 7));
+        assert_eq!((plan.quorum().zookeepers, plan.machines().brokers, plan.topics()[0].partitions), (5, 4, 7));
         assert_eq!(plan.machines().config.duration("replica.lag.time.max.ms"), Duration::from_secs(25));
         assert!(!plan.producers[0].idempotent() && plan.producers[0].config.library() == ClientLibrary::Java3);
         assert_eq!(plan.consumers[0].config.duration("session.timeout.ms"), Duration::from_secs(45));

@@ -34,7 +34,7 @@ use crate::HasPrograms;
 
 /// The original of one kind of broker, for one run.
 pub trait Original {
-    /// Describes the next process of a node. `release` is one of [`plan::Original::releases`]. `None` for a node
+    /// Describes the next process of a node. `release` is one of [`plan::Plan::original_releases`]. `None` for a node
     /// without a process.
     fn launch(&self, run: &RunContext, node: Name, release: &str) -> Option<Launch>;
 

@@ -36,7 +36,7 @@ pub struct Probe {
     pub host: Host,
     /// The run.
     pub run: RunContext,
-    /// The release of the process: one of [`plan::Original::releases`].
+    /// The release of the process: one of [`plan::Plan::original_releases`].
     pub release: String,
     pub(super) observed: Rc<Observed>,
 }

@@ -26,7 +26,7 @@ pub(super) fn first_vote(run: &RunContext, role: Role) -> Option<(String, Vec<u8
 
 /// Dedicated controllers come before the brokers, and combined ones are the first brokers.
 fn voters(plan: &::plan::Plan) -> Vec<Role> {
-    Role::all(plan).into_iter().take(plan.machines().controllers as usize).collect()
+    Role::all(plan).into_iter().take(plan.quorum().controllers as usize).collect()
 }
 
 /// Version 0 of the file, which every release with static voters reads.

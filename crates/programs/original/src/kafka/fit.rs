@@ -29,7 +29,7 @@ pub fn check(plan: &Plan, kafka: &Kafka) -> Result<(), String> {
     }
     let needs = [
         (true, OLDEST, "Odradek"),
-        (plan.machines().controllers > 0, OLDEST_KRAFT, "a cluster with controllers"),
+        (plan.quorum().controllers > 0, OLDEST_KRAFT, "a cluster with controllers"),
         (plan.consumers.iter().any(|it| it.uses_consumer_protocol()), (4, 0), "the consumer protocol"),
         (plan.has_share_groups(), (4, 1), "a share group"),
     ];
@@ -43,7 +43,7 @@ pub fn check(plan: &Plan, kafka: &Kafka) -> Result<(), String> {
 
 /// Refuses the settings that the release would ignore.
 fn check_settings(plan: &Plan, kafka: &Kafka) -> Result<(), String> {
-    let (title, release, is_kraft) = (kafka.title(), parse_version(&kafka.version), plan.machines().controllers > 0);
+    let (title, release, is_kraft) = (kafka.title(), parse_version(&kafka.version), plan.quorum().controllers > 0);
     for (broker, version) in unsupported_versions(plan, kafka) {
         let is_default = is_kraft && version == DEFAULT_KRAFT_VERSION && version == planned_version(plan, 1);
         // A plan has 3.6 for all versions from 3.1.

@@ -28,7 +28,7 @@ impl Formatted {
     /// # Errors
     /// If the release refuses them.
     pub fn get(plan: &Plan, release: &Runnable) -> Result<Formatted, String> {
-        if plan.machines().controllers == 0 {
+        if plan.quorum().controllers == 0 {
             return Ok(Formatted::default());
         }
         let options = version::format_options(plan, &release.kafka);
@@ -51,7 +51,7 @@ impl Formatted {
     pub fn files(&self, plan: &Plan, role: Role) -> Vec<(String, Vec<u8>)> {
         let meta = format!("version=1\ncluster.id={CLUSTER_ID}\nnode.id={}\n", role.id());
         let directories = broker::log_dirs("data", plan.machines().log_dirs() as usize);
-        let directories = directories.iter().filter(|_| plan.machines().controllers > 0);
+        let directories = directories.iter().filter(|_| plan.quorum().controllers > 0);
         let of_metadata = self.0.iter().map(|(path, content)| (format!("data/{}", path.display()), content.clone()));
         let of_all = directories.map(|directory| (format!("{directory}/{META_PROPERTIES}"), meta.clone().into_bytes()));
         of_all.chain(of_metadata).collect()

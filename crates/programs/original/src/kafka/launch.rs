@@ -57,7 +57,7 @@ pub(super) fn launch(
                 properties.entry(name.to_owned()).or_insert_with(|| value.to_owned());
             }
             // During a rolling upgrade, all brokers must keep the protocol of the first release.
-            if plan.machines().controllers == 0 {
+            if plan.quorum().controllers == 0 {
                 let (major, minor) = version::parse_version(&first.version);
                 properties.entry(VERSION.to_owned()).or_insert_with(|| format!("{major}.{minor}"));
             }

@@ -32,11 +32,11 @@ pub enum Role {
 impl Role {
     /// All machines of a plan, in the order in which they start.
     pub fn all(plan: &Plan) -> Vec<Role> {
-        let cluster = plan.machines();
-        let controllers = if cluster.combined { 0 } else { cluster.controllers };
+        let quorum = plan.quorum();
+        let controllers = if quorum.combined { 0 } else { quorum.controllers };
         let metadata_nodes =
-            (1..=cluster.zookeepers).map(Role::ZooKeeper).chain((1..=controllers).map(Role::Controller));
-        metadata_nodes.chain((1..=cluster.brokers).map(Role::Broker)).collect()
+            (1..=quorum.zookeepers).map(Role::ZooKeeper).chain((1..=controllers).map(Role::Controller));
+        metadata_nodes.chain((1..=plan.machines().brokers).map(Role::Broker)).collect()
     }
 
     /// The id in `node.id` or `broker.id`, or in ZooKeeper's `myid`.
@@ -87,21 +87,21 @@ pub(super) fn entries(plan: &Plan, kafka: &Kafka, role: Role, folder: &Path, por
     });
     set("log.dirs", directories.collect::<Vec<_>>().join(","));
     let host = role.name();
-    if plan.machines().controllers == 0 {
-        let members = (1..=plan.machines().zookeepers).map(|id| format!("zk-{id}:{ZOOKEEPER_PORT}"));
+    if plan.quorum().controllers == 0 {
+        let members = (1..=plan.quorum().zookeepers).map(|id| format!("zk-{id}:{ZOOKEEPER_PORT}"));
         set("zookeeper.connect", members.collect::<Vec<_>>().join(","));
         set("listeners", format!("PLAINTEXT://{host}:{port}"));
         return entries;
     }
-    let quorum = plan.machines().metadata_nodes();
-    let id_offset = if plan.machines().combined { 0 } else { CONTROLLER_ID_OFFSET };
+    let quorum = plan.quorum().nodes();
+    let id_offset = if plan.quorum().combined { 0 } else { CONTROLLER_ID_OFFSET };
     let voters = (1..=quorum.count).map(|id| format!("{}@{}-{id}:{CONTROLLER_PORT}", id_offset + id, quorum.stem));
     set("controller.quorum.voters", voters.collect::<Vec<_>>().join(","));
     set("controller.listener.names", "CONTROLLER".to_owned());
     set("listener.security.protocol.map", "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT".to_owned());
     let (broker, controller) = (format!("PLAINTEXT://{host}:{port}"), format!("CONTROLLER://{host}:{CONTROLLER_PORT}"));
     let (roles, listeners) = match role {
-        Role::Broker(id) if plan.machines().combined && id <= quorum.count => {
+        Role::Broker(id) if plan.quorum().combined && id <= quorum.count => {
             ("broker,controller", format!("{broker},{controller}"))
         }
         Role::Broker(_) => ("broker", broker),
@@ -129,7 +129,7 @@ fn settings(plan: &Plan, kafka: &Kafka, broker: u32, id: u32) -> BTreeMap<String
     if let Some(rack) = plan.machines().rack(broker) {
         entries.insert("broker.rack".to_owned(), rack.to_owned());
     }
-    entries.insert(if plan.machines().controllers == 0 { "broker.id" } else { "node.id" }.to_owned(), id.to_string());
+    entries.insert(if plan.quorum().controllers == 0 { "broker.id" } else { "node.id" }.to_owned(), id.to_string());
     entries
 }
 
@@ -145,9 +145,8 @@ fn zookeeper_properties(plan: &Plan, folder: &Path) -> BTreeMap<String, String> 
     // In KiB. By default 64 MiB are preallocated, which the imitation of a power loss would have to copy.
     entries.insert("preAllocSize".to_owned(), "64".to_owned());
     entries.insert("admin.enableServer".to_owned(), "false".to_owned());
-    if plan.machines().zookeepers > 1 {
-        entries
-            .extend((1..=plan.machines().zookeepers).map(|id| (format!("server.{id}"), format!("zk-{id}:2888:3888"))));
+    if plan.quorum().zookeepers > 1 {
+        entries.extend((1..=plan.quorum().zookeepers).map(|id| (format!("server.{id}"), format!("zk-{id}:2888:3888"))));
     }
     entries
 }

@@ -62,7 +62,7 @@ pub fn prepare(plan: &Plan, folders: &Folders, train: Train<'_>) -> Result<(NewO
 
 /// The release with the class archive for the plan's kind of metadata nodes.
 fn with_archive(plan: &Plan, kafka: Kafka, train: Train<'_>) -> Result<Runnable, String> {
-    let mode = if plan.machines().controllers > 0 { "cluster.controllers=1" } else { "cluster.zookeepers=3" };
+    let mode = if plan.quorum().controllers > 0 { "cluster.controllers=1" } else { "cluster.zookeepers=3" };
     let options = Options { set: vec![mode.into(), "original.release=\"training\"".into()], ..Options::default() };
     let training = Scenario::parse("training.toml", include_str!("training.toml"), &options);
     let training = training.and_then(|it| it.resolve(1, None)).unwrap_or_else(|error| panic!("{error}"));

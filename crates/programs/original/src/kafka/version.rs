@@ -29,13 +29,13 @@ pub fn supported_version(plan: &Plan, kafka: &Kafka, broker: u32) -> Option<Stri
     let version = planned_version(plan, broker);
     // A KRaft cluster has one metadata version.
     let fits_kraft = parse_version(&version) >= OLDEST_KRAFT && version == planned_version(plan, 1);
-    (parse_version(&version) <= parse_version(&kafka.version) && (plan.machines().controllers == 0 || fits_kraft))
+    (parse_version(&version) <= parse_version(&kafka.version) && (plan.quorum().controllers == 0 || fits_kraft))
         .then_some(version)
 }
 
 /// A broker's `inter.broker.protocol.version`. KRaft has [`format_options`] instead.
 pub fn protocol_version(plan: &Plan, kafka: &Kafka, broker: u32) -> Option<String> {
-    if plan.machines().controllers == 0 { supported_version(plan, kafka, broker) } else { None }
+    if plan.quorum().controllers == 0 { supported_version(plan, kafka, broker) } else { None }
 }
 
 /// The options of `kafka-storage format` that give a KRaft cluster the metadata version and the features of the plan.
@@ -51,7 +51,7 @@ pub fn format_options(plan: &Plan, kafka: &Kafka) -> Vec<String> {
 
 /// The level of [`ELR`], if the plan sets one. Otherwise the version decides, in the simulation as in Kafka.
 pub fn elr_level(plan: &Plan) -> Option<String> {
-    if plan.machines().controllers == 0 {
+    if plan.quorum().controllers == 0 {
         return None;
     }
     kafka_harness::settings(&plan.machines().broker_config(1)).remove(ELR)
@@ -73,7 +73,7 @@ pub fn removed_setting(plan: &Plan, kafka: &Kafka) -> Option<&'static str> {
 /// The reason and the remedy, if the plan uses ZooKeeper and this release cannot.
 pub fn missing_zookeeper_mode(plan: &Plan, kafka: &Kafka) -> Option<(String, &'static str)> {
     let reason = format!("{} has no ZooKeeper mode, but this cluster uses ZooKeeper", kafka.title());
-    (plan.machines().controllers == 0 && kafka.major() >= 4)
+    (plan.quorum().controllers == 0 && kafka.major() >= 4)
         .then_some((reason, "add --set cluster.controllers=3, or use Kafka 3"))
 }
 

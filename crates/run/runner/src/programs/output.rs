@@ -133,7 +133,7 @@ pub fn last_lines(plan: &Plan, record: &RunRecord, log: &ProgramLog) -> Vec<Stri
         None if record.verdict == Verdict::Error => {}
         // The log of a server or of an original broker would displace the lines of the services.
         None => {
-            let groups = ["brokers", plan.machines().metadata_nodes().group];
+            let groups = ["brokers", plan.quorum().nodes().group];
             let of_cluster = groups.map(|group| plan.group(group).unwrap_or_default()).concat();
             lines.retain(|line| plan.server(&line.node).is_none() && !of_cluster.contains(&line.node));
         }

@@ -210,7 +210,7 @@ fn show_programs(ui: &mut Ui, plan: &Plan) {
         let command = if command.is_empty() { format!("the server {}", program.service) } else { command };
         ui.label(RichText::new(format!("{command}, in {}", program.dir)).monospace());
     }
-    for release in plan.original.releases() {
+    for release in plan.original_releases() {
         ui.label(RichText::new(format!("the original {} {release}", plan.system().title())).monospace());
     }
     for plugin in plan.original.plugins.iter().filter(|_| plan.original.is_selected()) {

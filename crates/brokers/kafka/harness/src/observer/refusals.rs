@@ -14,7 +14,7 @@ pub(super) fn find(plan: &Plan, frame: &[u8]) -> Option<(Refusal, String)> {
         _ if is_raw_token(frame) || plan.original.is_selected() => return None,
         Some(api) if !legacy::is_supported(api, version) => Refusal::Unserved,
         Some(_) if plan.machines().is_at_least(4, 0) => Refusal::Removed,
-        Some(api) if legacy::needs_zookeeper(api, version) && plan.machines().controllers > 0 => Refusal::Unserved,
+        Some(api) if legacy::needs_zookeeper(api, version) && plan.quorum().controllers > 0 => Refusal::Unserved,
         Some(_) => return None,
         None => Refusal::Unserved,
     };

@@ -120,8 +120,9 @@ pub(super) fn new_topic(plan: &Plan, topic: &plan::Topic) -> NewTopic {
         .as_ref()
         .map(|partitions| partitions.iter().map(|replicas| replicas.iter().map(|id| *id as i32).collect()).collect());
     let mut configs = settings(&topic.config);
-    let passed_through = plan.original.topic_configs.get(&topic.name).filter(|_| plan.original.is_selected());
-    configs.extend(passed_through.into_iter().flatten().map(|(name, value)| (name.clone(), value.clone())));
+    if plan.original.is_selected() {
+        configs.extend(topic.original_config.clone());
+    }
     if topic.name == plan::SHARE_STATE_TOPIC {
         // Compaction would lose state, because an update record holds only a part of it.
         configs.entry("cleanup.policy".into()).or_insert_with(|| "delete".into());

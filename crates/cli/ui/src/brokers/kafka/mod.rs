@@ -32,7 +32,7 @@ pub static PROFILE: Profile = Profile {
     configure_served: serve::configure,
     installation_option: |arguments| arguments.kafka.clone(),
     find_installation,
-    modelled_release: |plan| match plan.machines().controllers {
+    modelled_release: |plan| match plan.quorum().controllers {
         0 if plan.machines().is_at_least(3, 7) => "3.9.1",
         0 => "3.6.1",
         _ => "4.3.2",

@@ -6,7 +6,7 @@ use std::sync::{Arc, Once};
 
 use deployment::{Deployment, Message, Syntax};
 use plan::settings::affects_guarantees;
-use plan::{Original, ScenarioError, Scope};
+use plan::{ScenarioError, Scope};
 use runner::error::CliError;
 use runner::files::input;
 use scenario::{Destination, Properties, Scenario};
@@ -82,7 +82,7 @@ impl SettingsFile {
     }
 
     /// Adds the settings that only an original applies to its table, and returns that table as `PATH=VALUE`.
-    pub fn pass_to(&self, original: &mut Original) -> Option<String> {
+    pub fn pass_to(&self, original: &mut scenario::PassedSettings) -> Option<String> {
         self.properties.pass_to(Destination::split(&self.argument).0, original)
     }
 

@@ -3,7 +3,7 @@
 use crate::keys::{Grammar, Table, grammar};
 use crate::plan::grammar::{COMMON, CONTAINER, PROGRAM, ROOT};
 use crate::systems::queue::keys as shared;
-use crate::tables::activemq::{clients, subscriptions};
+use crate::tables::activemq::clients;
 use crate::tables::queue::{connection, publisher, subscriber, topology};
 use crate::tables::{cluster, consumer, failures, producer, service};
 
@@ -52,7 +52,7 @@ const TOPIC: Table = Table {
     path: "topic",
     header: "[[topic]]",
     meaning: "A topic, which copies each message to its subscriptions. VirtualTopic.X also copies it to each queue named Consumer.NAME.VirtualTopic.X.",
-    groups: &[subscriptions::topic::DECLARATIONS],
+    groups: &[topology::activemq_topic::DECLARATIONS],
     ..Table::EMPTY
 };
 

@@ -1,28 +1,21 @@
 //! Writes the queues, topics and services of a plan for ActiveMQ.
 
-use crate::keys::Writer;
-use crate::systems::queue::write::{write_connection, write_processing};
-use crate::tables::activemq::{clients, subscriptions};
+use crate::keys::{ToToml, Writer};
+use crate::systems::queue::write::write_processing;
+use crate::tables::activemq::clients;
 use crate::tables::producer::workload;
-use crate::tables::queue::{publisher, subscriber, topology};
+use crate::tables::queue::{publisher, subscriber};
 use crate::values::toml::text;
 use crate::write::{program, service};
-use crate::{ActiveMqClient, Consumer, Plan, Producer};
+use crate::{ActiveMqClient, Consumer, MessageSelector, Plan, Producer};
 
 /// Writes everything that follows `[cluster]` and precedes `[network]`.
 pub(crate) fn deployment(out: &mut Writer, plan: &Plan) {
-    for queue in plan.queueing().declared_queues() {
-        out.header("queue");
-        out.key(topology::queue::NAME, &queue.name);
-        out.fields(queue);
-    }
-    for topic in &plan.queueing().exchanges {
-        out.header("topic");
-        out.key(subscriptions::topic::NAME, &topic.name);
-    }
+    out.tables("queue", plan.queueing().declared_queues());
+    out.tables("topic", &plan.queueing().exchanges);
     for producer in &plan.producers {
         write_producer(out, producer);
-        service::write_bursts(out, workload::BURSTS, &producer.bursts);
+        out.keys(producer, &[workload::BURSTS]);
     }
     for consumer in &plan.consumers {
         write_consumer(out, consumer);
@@ -42,12 +35,9 @@ fn write_producer(out: &mut Writer, producer: &Producer) {
     }
     write_client(out, producer.activemq_client);
     service::write_workload(out, producer);
-    out.fields(producer);
+    out.keys(publisher, &[publisher::keys::PERSISTENT]);
+    out.fields_except(producer, &[workload::BURSTS]);
     out.fields(publisher);
-    out.key(publisher::keys::RESENDS, &producer.resends);
-    out.key(publisher::keys::HEADERS, &publisher.headers);
-    out.optional(publisher::activemq::EXPIRATION, publisher.expiration.as_ref());
-    write_connection(out, &publisher.brokers, publisher.heartbeat);
 }
 
 fn write_client(out: &mut Writer, client: ActiveMqClient) {
@@ -63,27 +53,31 @@ fn write_consumer(out: &mut Writer, consumer: &Consumer) {
     let program = &consumer.program;
     service::begin(out, "consumer", &consumer.name, consumer.count);
     if receiver.topics.is_empty() {
-        out.key(subscriber::source::QUEUES, &consumer.topics);
+        out.keys(consumer, &[subscriber::source::QUEUES]);
+        out.omit(subscriber::activemq_source::DURABLE);
     } else {
-        out.key(subscriber::activemq_source::TOPICS, &receiver.topics);
-        out.key(subscriber::activemq_source::DURABLE, &receiver.durable);
+        out.keys(receiver, &[subscriber::activemq_source::TOPICS, subscriber::activemq_source::DURABLE]);
+        out.omit(subscriber::source::QUEUES);
     }
     if program.is_none() {
         write_client(out, consumer.activemq_client);
     }
-    out.literal(
-        subscriber::activemq_source::SELECTOR,
-        receiver.selector.as_ref().map(|selector| text(selector.text())),
-    );
+    out.fields(receiver);
     if let Some(program) = program {
         return program::write(out, program);
     }
-    out.key(subscriber::activemq::PREFETCH, &subscriber.prefetch);
+    out.keys(subscriber, &[subscriber::activemq::PREFETCH]);
     write_processing(out, consumer, subscriber);
     if consumer.activemq_client == ActiveMqClient::Jms {
         let limit = receiver.redelivery.max_redeliveries.map_or(-1, i64::from);
         out.literal(subscriber::activemq::MAX_REDELIVERIES, limit.to_string());
         out.key(subscriber::activemq::REDELIVERY_DELAY, &receiver.redelivery.delay);
     }
-    write_connection(out, &subscriber.brokers, subscriber.heartbeat);
+    out.fields(subscriber);
+}
+
+impl ToToml for MessageSelector {
+    fn to_toml(&self) -> String {
+        text(self.text())
+    }
 }

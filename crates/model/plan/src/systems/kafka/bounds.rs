@@ -15,7 +15,7 @@ pub(super) fn bound(bounds: &Bounds<'_>, function: &Function, target: &Target) -
         ("isr", Target::Partition(topic, _) | Target::EveryPartition(topic)) => {
             Some(Bound::Replicas(max_replicas(bounds.plan, topic)))
         }
-        ("sessions", _) if bounds.plan.machines().zookeepers == 0 => Some(Bound::NoZooKeeper),
+        ("sessions", _) if bounds.plan.quorum().zookeepers == 0 => Some(Bound::NoZooKeeper),
         _ => None,
     }
 }

@@ -1,7 +1,7 @@
 //! The names that a scenario can use with Kafka.
 
 use super::{BUGGIFY, FLAWS, FUNCTIONS, MARKS, REBALANCE, SELECTORS, apis, events, terms};
-use crate::{Catalogue, FaultType, Machines, MetadataNodes, NodeGroup};
+use crate::{Catalogue, FaultType, MetadataNodes, NodeGroup};
 
 pub(crate) static CATALOGUE: Catalogue = Catalogue {
     name: "kafka",
@@ -87,8 +87,8 @@ pub(crate) static CATALOGUE: Catalogue = Catalogue {
     write_deployment: super::write::deployment,
 };
 
-fn metadata_nodes(cluster: &Machines) -> NodeGroup {
-    let MetadataNodes { group, stem, count } = cluster.metadata_nodes();
+fn metadata_nodes(plan: &crate::Plan) -> NodeGroup {
+    let MetadataNodes { group, stem, count } = plan.quorum().nodes();
     // In a KRaft cluster `zookeepers` selects the controllers, so that ZooKeeper scenarios run unchanged.
     NodeGroup { name: group, stem, count, alias: Some("zookeepers") }
 }

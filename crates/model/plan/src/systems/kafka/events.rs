@@ -78,7 +78,7 @@ pub(super) static EVENTS: &[EventForm] = &[
 ];
 
 fn has_quorum(plan: &Plan) -> bool {
-    plan.machines().metadata_nodes().count > 1
+    plan.quorum().nodes().count > 1
 }
 
 fn partitions(plan: &Plan) -> u64 {

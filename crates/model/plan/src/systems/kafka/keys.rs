@@ -2,7 +2,7 @@
 
 use crate::keys::{Grammar, Table, grammar};
 use crate::plan::grammar::{COMMON, CONTAINER, PROGRAM, ROOT};
-use crate::tables::kafka::{client, groups, topic};
+use crate::tables::kafka::{client, groups, quorum, topic};
 use crate::tables::{cluster, consumer, failures, producer, service};
 use crate::{Key, TableForm};
 
@@ -24,7 +24,7 @@ const CLUSTER: Table = Table {
     path: "cluster",
     header: "[cluster]",
     meaning: "The machines and their settings.",
-    groups: &[cluster::machines::DECLARATIONS, cluster::kafka::DECLARATIONS, cluster::keys::DECLARATIONS],
+    groups: &[cluster::machines::DECLARATIONS, quorum::keys::DECLARATIONS, cluster::keys::DECLARATIONS],
     ..Table::EMPTY
 };
 

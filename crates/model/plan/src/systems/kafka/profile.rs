@@ -19,7 +19,7 @@ pub const LATE_END_TXN: [&str; 2] = ["transaction-atomicity/torn/late-end-txn", 
 
 /// Whether the cluster has controllers, and no ZooKeeper.
 pub fn is_kraft(plan: &Plan) -> bool {
-    plan.machines().controllers > 0
+    plan.quorum().controllers > 0
 }
 
 /// Whether a topic has more than one replica.

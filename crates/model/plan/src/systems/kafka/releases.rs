@@ -4,7 +4,7 @@ use crate::{Machines, Plan, Releases};
 
 pub(super) fn include(plan: &Plan, releases: Releases) -> bool {
     let cluster = plan.machines();
-    let is_kraft = cluster.controllers > 0;
+    let is_kraft = plan.quorum().controllers > 0;
     let mut brokers = (1..=cluster.brokers).map(|id| cluster.broker_config(id));
     match releases {
         Releases::ZooKeeper => !is_kraft,

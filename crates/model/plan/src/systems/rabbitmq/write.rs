@@ -3,10 +3,10 @@
 use rabbitmq_definitions::{Definitions, Policy, PolicyKind, VirtualHostEntry, table_to_json};
 
 use crate::keys::{ToToml, Writer};
-use crate::systems::queue::write::{write_connection, write_processing};
+use crate::systems::queue::write::write_processing;
 use crate::tables::cluster;
 use crate::tables::producer::workload;
-use crate::tables::queue::topology::{binding, exchange, queue, rabbitmq_queue};
+use crate::tables::queue::topology::{binding, exchange, rabbitmq_queue};
 use crate::tables::queue::{publisher, subscriber};
 use crate::tables::rabbitmq::policy;
 use crate::values::toml::{table_unless_empty, text};
@@ -38,7 +38,7 @@ pub(super) fn deployment(out: &mut Writer, plan: &Plan) {
     let queueing = &plan.declared_topology();
     for exchange in &queueing.exchanges {
         out.header("exchange");
-        out.key(exchange::NAME, &exchange.name);
+        out.keys(exchange, &[exchange::NAME]);
         out.fields(exchange);
     }
     for queue in &queueing.queues {
@@ -49,7 +49,7 @@ pub(super) fn deployment(out: &mut Writer, plan: &Plan) {
     }
     for producer in &plan.producers {
         write_producer(out, producer);
-        service::write_bursts(out, workload::BURSTS, &producer.bursts);
+        out.keys(producer, &[workload::BURSTS]);
     }
     for consumer in &plan.consumers {
         write_consumer(out, consumer);
@@ -82,18 +82,11 @@ fn json_to_toml(json: &serde_json::Value) -> String {
 
 fn write_queue(out: &mut Writer, queue: &Queue) {
     out.header("queue");
-    out.key(queue::NAME, &queue.name);
-    out.key(rabbitmq_queue::TYPE, &queue.queue_type);
-    out.key(rabbitmq_queue::DURABLE, &queue.durable);
-    out.key(rabbitmq_queue::AUTO_DELETE, &queue.auto_delete);
-    out.key(rabbitmq_queue::EXCLUSIVE, &queue.exclusive);
-    match &queue.owner {
-        Some(owner) => {
-            out.key(rabbitmq_queue::OWNER, owner);
-            out.omit(rabbitmq_queue::LEADER);
-        }
-        None => out.key(rabbitmq_queue::LEADER, &queue.leader),
+    if queue.owner.is_some() {
+        out.omit(rabbitmq_queue::LEADER);
     }
+    out.fields_except(queue, &[rabbitmq_queue::OWNER, rabbitmq_queue::PROVISIONAL]);
+    out.keys(queue, &[rabbitmq_queue::OWNER]);
     let arguments = queue.arguments.iter().map(|(name, value)| format!("{name} = {}", value.to_toml()));
     out.literal(rabbitmq_queue::ARGUMENTS, table_unless_empty(arguments));
     out.fields(queue);
@@ -102,10 +95,9 @@ fn write_queue(out: &mut Writer, queue: &Queue) {
 fn write_binding(out: &mut Writer, binding: &Binding) {
     let destination_key = if binding.to_exchange { binding::TO_EXCHANGE } else { binding::QUEUE };
     out.header("binding");
-    out.key(binding::EXCHANGE, &binding.exchange);
+    out.keys(binding, &[binding::EXCHANGE]);
     out.key(destination_key, &binding.destination);
     out.fields(binding);
-    out.key(binding::HEADERS, &binding.headers);
 }
 
 fn write_producer(out: &mut Writer, producer: &Producer) {
@@ -121,25 +113,19 @@ fn write_producer(out: &mut Writer, producer: &Producer) {
         return program::write(out, program);
     }
     service::write_workload(out, producer);
-    out.fields(producer);
-    out.key(publisher::rabbitmq::CONFIRMS, &publisher.confirms);
-    out.key(publisher::keys::PERSISTENT, &publisher.persistent);
-    out.key(publisher::rabbitmq::MANDATORY, &publisher.mandatory);
-    out.key(publisher::keys::RESENDS, &producer.resends);
-    out.key(publisher::keys::HEADERS, &publisher.headers);
+    out.keys(publisher, &[publisher::rabbitmq::CONFIRMS, publisher::keys::PERSISTENT, publisher::rabbitmq::MANDATORY]);
+    out.fields_except(producer, &[workload::BURSTS]);
     out.fields(publisher);
-    out.optional(publisher::rabbitmq::EXPIRATION, publisher.expiration.as_ref());
-    write_connection(out, &publisher.brokers, publisher.heartbeat);
 }
 
 fn write_consumer(out: &mut Writer, consumer: &Consumer) {
     let subscriber = consumer.subscriber.as_ref().expect("every consumer has a subscriber");
     service::begin(out, "consumer", &consumer.name, consumer.count);
-    out.key(subscriber::source::QUEUES, &consumer.topics);
+    out.keys(consumer, &[subscriber::source::QUEUES]);
     if let Some(program) = &consumer.program {
         return program::write(out, program);
     }
-    out.key(subscriber::rabbitmq::PREFETCH, &subscriber.prefetch);
+    out.keys(subscriber, &[subscriber::rabbitmq::PREFETCH]);
     write_processing(out, consumer, subscriber);
-    write_connection(out, &subscriber.brokers, subscriber.heartbeat);
+    out.fields(subscriber);
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::keys::{Custom, declare_keys};
-use crate::tables::queue::subscriber;
+use crate::tables::queue::subscriber::{self, activemq_source};
 use crate::{Duration, MessageSelector};
 
 /// The client library of a producer or consumer.
@@ -53,17 +53,19 @@ impl ActiveMqClient {
     }
 }
 
-/// The options of a consumer on ActiveMQ, besides those of its [`Subscriber`](crate::Subscriber).
-#[derive(Clone, Debug, PartialEq)]
-pub struct Receiver {
-    /// The topics to which each node subscribes; empty for a consumer of queues.
-    pub topics: Vec<String>,
-    /// Whether the subscriptions outlive their connections. True for a consumer of queues.
-    pub durable: bool,
-    /// The condition on the messages that the consumer gets.
-    pub selector: Option<MessageSelector>,
-    /// The redelivery policy, which only [`ActiveMqClient::Jms`] applies.
-    pub redelivery: RedeliveryPolicy,
+declare_keys! {
+    /// The options of a consumer on ActiveMQ, besides those of its [`Subscriber`](crate::Subscriber).
+    #[derive(Clone, Debug, PartialEq)]
+    pub struct Receiver {
+        /// The topics to which each node subscribes; empty for a consumer of queues.
+        pub topics: Vec<String> => activemq_source::TOPICS,
+        /// Whether the subscriptions outlive their connections. True for a consumer of queues.
+        pub durable: bool = true => activemq_source::DURABLE,
+        /// The condition on the messages that the consumer gets.
+        pub selector: Option<MessageSelector> => activemq_source::SELECTOR,
+        /// The redelivery policy, which only [`ActiveMqClient::Jms`] applies.
+        pub redelivery: RedeliveryPolicy,
+    }
 }
 
 impl Receiver {

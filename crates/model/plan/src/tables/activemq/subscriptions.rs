@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::keys::{Section, declare_keys};
+use crate::keys::Section;
 use crate::{DEAD_LETTER_QUEUE, MessageSelector, Queue, QueueType, Queueing};
 
 /// The subscription of one node to a topic. The plan has a queue for it, whose `owner` is the consumer.
@@ -76,13 +76,5 @@ impl Queueing {
     pub fn declared_queues(&self) -> impl Iterator<Item = &Queue> {
         let is_derived = |name: &String| name == DEAD_LETTER_QUEUE || self.subscriptions.contains_key(name);
         self.queues.iter().filter(move |queue| !self.is_activemq() || !is_derived(&queue.name))
-    }
-}
-
-declare_keys! {
-    /// The keys of `[[topic]]`.
-    pub mod topic {
-        /// The topic's name: letters, digits, `.`, `_` and `-`.
-        NAME("name", example = r#""orders""#): String;
     }
 }

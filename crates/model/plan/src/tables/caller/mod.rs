@@ -5,7 +5,7 @@ mod url;
 use indexmap::IndexMap;
 
 use super::input::Fields;
-use crate::keys::{Custom, declare_keys};
+use crate::keys::{AnyKey, Custom, declare_keys};
 use crate::{Burst, Duration, Rate, limits};
 
 pub use self::url::HttpUrl;
@@ -14,26 +14,6 @@ declare_keys! {
     /// A built-in client that sends HTTP/1.1 requests at a fixed rate, until the producers stop.
     #[derive(Clone, Debug, PartialEq)]
     pub struct Caller {
-        /// The client's name.
-        pub name: String,
-        /// The template of the URL.
-        pub url: String,
-        /// The method in upper case.
-        pub method: String,
-        /// The requests of each node.
-        pub rate: Rate = Rate::LOWEST,
-        /// The requests that each node begins in addition to its rate, in time order.
-        pub bursts: Vec<Burst>,
-        /// The body as a JSON object. Excludes `body`.
-        pub fields: Option<Fields>,
-        /// The template of the body.
-        pub body: Option<String>,
-        /// The templates of the headers, by name.
-        pub headers: IndexMap<String, String>,
-        /// The name of the fact that each accepted request reports.
-        pub fact: String,
-        /// The statuses with which the target accepts a request. Empty for 200 to 299.
-        pub accepted: Vec<u16>,
         /// The requests before the first. Only their URL, method, headers and body count.
         pub setup: Vec<Caller>,
     }
@@ -41,29 +21,30 @@ declare_keys! {
     /// The keys of `[[caller]]`.
     pub mod keys {
         /// The caller's name. Its nodes are NAME-0, NAME-1 and so on.
-        NAME("name", example = r#""browser""#): String;
+        NAME("name", example = r#""browser""#): String, required => name;
         /// The number of nodes, each of which sends at `rate`; default: 1.
         COUNT("count", example = "2"): u32 = 1, range(1, limits::CALLERS as i64), always => count;
         /// The URL of a service or a stub, in plain HTTP. Its path and query, `fields`, `body` and `headers` are
         /// templates: `{n}` is the request's number, from 0 and unique among the caller's nodes, `{client}` the node's
         /// name, `{uuid}` a UUID, and `{timestamp}` and `{millis}` the time.
-        URL("url", example = r#""{url:api}/orders""#): String;
+        URL("url", example = r#""{url:api}/orders""#): String, required => url;
         /// The method; default: POST with `fields` or `body`, and otherwise GET.
-        METHOD("method", example = r#""PUT""#): String;
+        METHOD("method", example = r#""PUT""#): String => method;
         /// The requests of each node. A request does not wait for the response to an earlier one.
-        RATE("rate", example = r#""5/s""#): Rate;
+        RATE("rate", example = r#""5/s""#): Rate = Rate::LOWEST, required => rate;
         /// Requests that each node begins at once, besides its rate. `at` counts from the start of chaos.
-        BURSTS("bursts", example = r#"[{ at = "5s", count = 20 }]"#): Custom;
+        BURSTS("bursts", example = r#"[{ at = "5s", count = 20 }]"#): Vec<Burst> = Vec::new() => bursts;
         /// The time between the target's first listening and the first request, so that the services can finish
         /// starting; default: 0s.
         DELAY("delay", example = r#""5s""#): Duration = Duration::ZERO, delay => delay;
         /// The body as a JSON object, with the types and the nesting of a producer's `fields`.
-        FIELDS("fields", example = r#"{ id = "o-{n}", total = 12 }"#): Custom;
+        FIELDS("fields", example = r#"{ id = "o-{n}", total = 12 }"#): Option<Fields> = None => fields;
         /// Instead of `fields`: the body as a text.
-        BODY("body", example = r#""id=o-{n}&total=12""#): String;
+        BODY("body", example = r#""id=o-{n}&total=12""#): Option<String> = None => body;
         /// Further headers. `Content-Type` defaults to `application/json` for a body in JSON, and otherwise to
         /// `text/plain`.
-        HEADERS("headers", example = r#"{ Idempotency-Key = "{uuid}" }"#): IndexMap<String, String> = IndexMap::new();
+        HEADERS("headers", example = r#"{ Idempotency-Key = "{uuid}" }"#):
+            IndexMap<String, String> = IndexMap::new() => headers;
         /// Requests before the first, such as a login, each with `url`, `method`, `headers`, and `fields` or `body`.
         /// Later requests send their cookies, and `{response:token}` is the field `token` of their responses.
         SETUP("setup", example = r#"[{ url = "{url:api}/login", fields = { user = "ann" } }]"#): Custom;
@@ -75,13 +56,16 @@ declare_keys! {
         /// The time between two attempts; default: 1s.
         BACKOFF("backoff", example = r#""200ms""#): Duration = Duration::from_secs(1), delay, always => backoff;
         /// The name of the fact that each accepted request reports; default: the caller's name.
-        FACT("fact", example = r#""accepted""#): String;
+        FACT("fact", example = r#""accepted""#): String => fact;
         /// The statuses with which the service accepts a request, from 200 to 499; default: 200 to 299.
-        ACCEPTED("accepted", example = "[200, 303]"): Vec<u32> = Vec::new();
+        ACCEPTED("accepted", example = "[200, 303]"): Vec<u16> = Vec::new() => accepted;
     }
 }
 
 impl Caller {
+    /// The keys that each of the requests in `setup` has.
+    pub const REQUEST_KEYS: &[&dyn AnyKey] = &[keys::URL, keys::METHOD, keys::FIELDS, keys::BODY, keys::HEADERS];
+
     /// Whether a response with this status means that the target has accepted the request.
     pub fn accepts(&self, status: u16) -> bool {
         if self.accepted.is_empty() { matches!(status, 200..300) } else { self.accepted.contains(&status) }

@@ -238,11 +238,6 @@ impl Flow {
         table_unless_empty(self.filters.iter().map(Filter::to_toml))
     }
 
-    /// The value of `where_output` in TOML, if the flow has one.
-    pub(crate) fn where_output_to_toml(&self) -> Option<String> {
-        table_unless_empty(self.output_filters.iter().map(Filter::to_toml))
-    }
-
     /// The value of `values` in TOML, if the flow has one.
     pub(crate) fn values_to_toml(&self) -> Option<String> {
         let is_value = |check: &&ValueCheck| !matches!(check, ValueCheck::Same(_) | ValueCheck::Aggregate(..));
@@ -356,5 +351,11 @@ impl Choice for Per {
 impl ToToml for Field {
     fn to_toml(&self) -> String {
         quoted(self)
+    }
+}
+
+impl ToToml for Vec<Filter> {
+    fn to_toml(&self) -> String {
+        crate::values::toml::inline_table(&Vec::from_iter(self.iter().map(Filter::to_toml)))
     }
 }

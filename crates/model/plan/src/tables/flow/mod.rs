@@ -11,34 +11,24 @@ declare_keys! {
     /// An expectation that each item of one place appears in another.
     #[derive(Clone, Debug, PartialEq)]
     pub struct Flow {
-        /// The place of the inputs.
-        pub from: FlowEnd = FlowEnd::Messages(String::new()),
         /// The place of the outputs.
         pub to: FlowEnd = FlowEnd::Messages(String::new()),
         /// The part of an item by which an output is matched with its input, if one key or field serves all ends.
         pub by: FlowKey = FlowKey::Value,
-        /// The unit of input to which `times` applies.
-        pub per: matching::Per = keys::PER.default_value(),
         /// The further places at which an output counts, if `to` is a list.
         pub alternatives: Vec<FlowEnd>,
         /// The id at each of [`Flow::ends`]. Empty if `by` serves all.
         pub parts: Vec<matching::Part>,
-        /// The entries of `where`.
-        pub filters: Vec<matching::Filter>,
-        /// The entries of `where_output`.
-        pub output_filters: Vec<matching::Filter>,
         /// The entries of `values`, `same_in_repeats` and `aggregates`.
         pub values: Vec<matching::ValueCheck>,
         /// The fields of `aggregates` that have `initial`, with its value.
         pub initial_values: Vec<(matching::Field, matching::Initial)>,
-        /// The part of an input within whose values the outputs must keep the order of their inputs.
-        pub order: Option<matching::Field>,
     }
 
     /// The keys of an entry of `flows`.
     pub mod keys {
         /// The inputs: a topic of Kafka, a queue, or `fact(NAME)`.
-        FROM("from", example = r#""orders""#): String;
+        FROM("from", example = r#""orders""#): FlowEnd = FlowEnd::Messages(String::new()), required => from;
         /// The outputs: a topic of Kafka, a queue, or `fact(NAME)`. With a list of them, an output at any of them
         /// counts.
         TO("to", example = r#""invoices""#): String;
@@ -50,9 +40,10 @@ declare_keys! {
         BY("by", example = r#""order.id""#): Custom;
         /// The inputs that need an output. Each field has a value, a list of values, or a table with `not`, `pattern`,
         /// `min` or `max`. An output of any other input is unexpected.
-        WHERE("where", example = r#"{ type = "order" }"#): Custom;
+        WHERE("where", example = r#"{ type = "order" }"#): Vec<matching::Filter> = Vec::new() => filters;
         /// The items of `to` that are outputs of this flow, written as in `where`; default: all.
-        WHERE_OUTPUT("where_output", example = r#"{ type = "billed" }"#): Custom;
+        WHERE_OUTPUT("where_output", example = r#"{ type = "billed" }"#):
+            Vec<matching::Filter> = Vec::new() => output_filters;
         /// The values that each output must have. Each field has a test as in `where`, or a table with one of `copy`,
         /// `contains`, `change` and `present`.
         VALUES("values", example = r#"{ status = "paid", total = { copy = "amount" } }"#): Custom;
@@ -64,12 +55,12 @@ declare_keys! {
         AGGREGATES("aggregates", example = r#"{ balance = { sum = "amount" }, payments = { count = 1 } }"#): Custom;
         /// The unit to which `times` applies: "input", the default; "id", so that all inputs with one id count as one;
         /// or "request", so that the same request of two callers counts twice.
-        PER("per", example = r#""id""#): matching::Per = matching::Per::Input;
+        PER("per", example = r#""id""#): matching::Per = matching::Per::Input => per;
         /// The number of outputs for each input: "at-least-once", the default, "exactly-once" or "at-most-once".
         TIMES("times", example = r#""exactly-once""#): Times = Times::AtLeastOnce, always => times;
         /// A part of the input, written as in `by`. Inputs that agree in it must get their first outputs in their own
         /// order; default: any order.
-        ORDER("order", example = r#""key""#): matching::Field;
+        ORDER("order", example = r#""key""#): Option<matching::Field> = None => order;
         /// The longest permitted time from an input to its first output, also during faults; default: no limit.
         WITHIN("within", example = r#""30s""#): Option<Duration> = None => within;
     }

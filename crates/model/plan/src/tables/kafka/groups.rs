@@ -6,19 +6,15 @@ use crate::{Config, Consumer, Scope};
 declare_keys! {
     /// A `[[group]]`: the settings that an operator gives one group before the clients start.
     #[derive(Clone, Debug, PartialEq)]
-    pub struct Group {
-        /// The group's id.
-        pub name: String,
-        /// The group-level settings.
-        pub config: Config = Config::new(Scope::Group),
-    }
+    pub struct Group {}
 
     /// The keys of `[[group]]`.
     pub mod keys {
         /// The group's id, as in a service's `group` or `share_group`.
-        NAME("name", example = r#""mail""#): String;
+        NAME("name", example = r#""mail""#): String, required => name;
         /// The group-level settings. Most default to the brokers' setting with `group.` before the name.
-        CONFIG("config", example = r#"{ consumer.session.timeout.ms = "50s" }"#): Config;
+        CONFIG("config", example = r#"{ consumer.session.timeout.ms = "50s" }"#):
+            Config = Config::new(Scope::Group) => config;
     }
 }
 

@@ -2,11 +2,22 @@
 
 pub mod client;
 pub mod groups;
+pub mod quorum;
 pub mod topic;
 
-use crate::{Cluster, Group, Topic};
+use crate::{Cluster, Group, Quorum, Topic};
 
 impl Cluster {
+    /// The nodes that store the metadata. Another broker has none.
+    pub fn quorum(&self) -> Quorum {
+        if let Cluster::Kafka { quorum, .. } = self { *quorum } else { Quorum::default() }
+    }
+
+    /// The nodes that store the metadata, for changing them; `None` for another broker.
+    pub fn quorum_mut(&mut self) -> Option<&mut Quorum> {
+        if let Cluster::Kafka { quorum, .. } = self { Some(quorum) } else { None }
+    }
+
     /// The declared topics. Another broker has none.
     pub fn topics(&self) -> &[Topic] {
         if let Cluster::Kafka { topics, .. } = self { topics } else { &[] }

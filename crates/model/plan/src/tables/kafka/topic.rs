@@ -1,5 +1,7 @@
 //! The table `[[topic]]` of Kafka.
 
+use std::collections::BTreeMap;
+
 use crate::keys::declare_keys;
 use crate::{Config, Machines, Scope};
 
@@ -16,31 +18,24 @@ declare_keys! {
     /// A topic, created before the clients start.
     #[derive(Clone, Debug, PartialEq)]
     pub struct Topic {
-        /// The name, which is unique in the scenario.
-        pub name: String,
-        /// The initial number of partitions.
-        pub partitions: u32,
-        /// The replication factor; the smallest one if the assignment is uneven.
-        pub replication: u32,
-        /// The replicas of each partition by broker id, preferred leader first. If `None`, the controller assigns them.
-        pub assignment: Option<Vec<Vec<u32>>>,
-        /// The topic-level settings.
-        pub config: Config = Config::new(Scope::Topic),
+        /// The settings that only an original broker gets, unchecked. A plan has them in `original.topic_config`.
+        pub original_config: BTreeMap<String, String>,
     }
 
     /// The keys of the table.
     pub mod keys {
         /// The topic's name.
-        NAME("name", example = r#""orders""#): String;
+        NAME("name", example = r#""orders""#): String, required => name;
         /// The number of partitions; default: num.partitions.
-        PARTITIONS("partitions", example = "3"): u32;
+        PARTITIONS("partitions", example = "3"): u32 => partitions;
         /// The number of replicas of each partition; default: default.replication.factor.
-        REPLICATION("replication", example = "3"): u32;
+        REPLICATION("replication", example = "3"): u32 => replication;
         /// The replicas of each partition by broker id, preferred leader first; default: assigned by the controller. If
         /// the lists differ in length, `replication` must be the length of the shortest.
-        ASSIGNMENT("assignment", example = "[[1, 2, 3], [2, 3, 1], [3, 1, 2]]"): Vec<Vec<u32>>;
+        ASSIGNMENT("assignment", example = "[[1, 2, 3], [2, 3, 1], [3, 1, 2]]"):
+            Option<Vec<Vec<u32>>> = None => assignment;
         /// The topic-level settings.
-        CONFIG("config", example = "{ min.insync.replicas = 2 }"): Config;
+        CONFIG("config", example = "{ min.insync.replicas = 2 }"): Config = Config::new(Scope::Topic) => config;
     }
 }
 

@@ -14,6 +14,7 @@ declare_keys! {
         BROKERS("brokers", example = "[2, 3, 1]"): Vec<u32> = Vec::new();
         /// The heartbeat timeout of the connection, in whole seconds; 0 for no heartbeats. Default: the broker's
         /// `heartbeat`.
-        HEARTBEAT("heartbeat", example = r#""10s""#): Duration, units(Duration::from_secs(1), MAX_HEARTBEAT);
+        HEARTBEAT("heartbeat", example = r#""10s""#):
+            Option<Duration> = None, units(Duration::from_secs(1), MAX_HEARTBEAT);
     }
 }

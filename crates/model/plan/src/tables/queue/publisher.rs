@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::connection;
 use crate::keys::{Custom, declare_keys};
 use crate::{Duration, limits};
 
@@ -13,14 +14,12 @@ declare_keys! {
         pub exchange: String,
         /// The template of the routing key: `{k}` is the number of the message's key.
         pub routing_key: String,
-        /// The headers of each message. The values are templates, like `routing_key`.
-        pub headers: BTreeMap<String, String>,
         /// The time to live of each message, in whole milliseconds.
-        pub expiration: Option<Duration>,
+        pub expiration: Option<Duration> => rabbitmq::EXPIRATION | activemq::EXPIRATION,
         /// The broker ids as given, or empty; see [`Plan::broker_order`](crate::Plan::broker_order).
-        pub brokers: Vec<u32>,
+        pub brokers: Vec<u32> => connection::keys::BROKERS,
         /// The heartbeat timeout in whole seconds, zero for no heartbeats; `None` accepts the broker's.
-        pub heartbeat: Option<Duration>,
+        pub heartbeat: Option<Duration> => connection::keys::HEARTBEAT,
     }
 
     /// The place to which a producer of RabbitMQ publishes.
@@ -52,7 +51,7 @@ declare_keys! {
         /// default: true.
         RESENDS("resends", example = "false"): bool = true, always;
         /// The headers of each message. The values are templates without `{key}`.
-        HEADERS("headers", example = r#"{ region = "eu" }"#): BTreeMap<String, String> = BTreeMap::new();
+        HEADERS("headers", example = r#"{ region = "eu" }"#): BTreeMap<String, String> = BTreeMap::new() => headers;
     }
 
     /// The further keys that only RabbitMQ has.
@@ -64,7 +63,8 @@ declare_keys! {
         /// The priority of each message, from 0 to 255; default: none.
         PRIORITY("priority", example = "5"): Option<u8> = None => priority;
         /// The time to live of each message; default: none.
-        EXPIRATION("expiration", example = r#""5s""#): Duration, units(Duration::from_millis(1), limits::TIME_TO_LIVE);
+        EXPIRATION("expiration", example = r#""5s""#):
+            Option<Duration> = None, units(Duration::from_millis(1), limits::TIME_TO_LIVE);
     }
 
     /// The further keys that only ActiveMQ has.
@@ -74,7 +74,7 @@ declare_keys! {
         MESSAGE_TYPE("message_type", example = r#""text""#): Custom;
         /// The time to live of each message; default: none. An expired persistent message goes to ActiveMQ.DLQ.
         EXPIRATION("expiration", example = r#""5s""#):
-            Duration, units(Duration::from_millis(1), limits::AMQP_1_TIME_TO_LIVE);
+            Option<Duration> = None, units(Duration::from_millis(1), limits::AMQP_1_TIME_TO_LIVE);
     }
 }
 

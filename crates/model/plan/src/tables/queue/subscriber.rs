@@ -1,18 +1,19 @@
 //! The keys that `[[consumer]]` has on a queue broker.
 
-use crate::keys::{Choice, Custom, ToToml, declare_keys};
-use crate::{Duration, Ratio, limits};
+use super::connection;
+use crate::keys::{Choice, ToToml, declare_keys};
+use crate::{Consumer, Duration, MessageSelector, Ratio, limits};
 
 declare_keys! {
-    /// The way in which a [`Consumer`](crate::Consumer) consumes. The consumer has the queues (as `topics`), `process`, `restart` and its failures.
+    /// The way in which a [`Consumer`] consumes. The consumer has the queues (as `topics`), `process`, `restart` and its failures.
     #[derive(Clone, Debug, PartialEq)]
     pub struct Subscriber {
         /// The maximum number of unacknowledged deliveries of each subscription; 0 for no limit.
-        pub prefetch: u16,
+        pub prefetch: u16 => rabbitmq::PREFETCH | activemq::PREFETCH,
         /// The broker ids as given, or empty; see [`Plan::broker_order`](crate::Plan::broker_order).
-        pub brokers: Vec<u32>,
+        pub brokers: Vec<u32> => connection::keys::BROKERS,
         /// The heartbeat timeout in whole seconds, zero for no heartbeats; `None` accepts the broker's.
-        pub heartbeat: Option<Duration>,
+        pub heartbeat: Option<Duration> => connection::keys::HEARTBEAT,
     }
 
     /// The queues from which a consumer receives.
@@ -25,12 +26,12 @@ declare_keys! {
     pub mod activemq_source {
         /// Instead of `queues`: the topics to subscribe to. Each node has its own subscription, NODE:TOPIC, and gets
         /// every message.
-        TOPICS("topics", example = r#"["orders"]"#): Vec<String>, for_programs;
+        TOPICS("topics", example = r#"["orders"]"#): Vec<String> = Vec::new(), for_programs;
         /// With `topics`: whether a subscription keeps messages while its node is away; default: true.
         DURABLE("durable", example = "false"): bool = true, always, for_programs;
         /// A JMS selector on the producers' `headers`; default: all messages. Other messages stay in a queue, and never
         /// enter a subscription.
-        SELECTOR("selector", example = r#""region = 'eu'""#): String, for_programs;
+        SELECTOR("selector", example = r#""region = 'eu'""#): Option<MessageSelector> = None, for_programs;
     }
 
     /// The keys that every queue broker has.
@@ -39,7 +40,8 @@ declare_keys! {
         /// "auto" when the broker sends it.
         ACK("ack", example = r#""auto""#): Ack = Ack::AfterProcessing, always => ack;
         /// The delay before a process that crashed on a message is restarted, or "never"; default: 1s.
-        RESTART("restart", example = r#""5s""#): Custom, for_programs;
+        RESTART("restart", example = r#""5s""#):
+            Option<Duration> = Some(Consumer::RESTART), or_words(&[("never", None)]), always, for_programs;
     }
 
     /// The further keys that only RabbitMQ has.

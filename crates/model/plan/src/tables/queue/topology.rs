@@ -9,12 +9,6 @@ declare_keys! {
     /// A queue, declared before the clients start unless it has an `owner`.
     #[derive(Clone, Debug, PartialEq)]
     pub struct Queue {
-        /// The name, which is unique among the queues.
-        pub name: String,
-        /// Whether the queue survives a restart of its broker.
-        pub durable: bool,
-        /// The consumer that declares the queue and the bindings to it, each time that it connects.
-        pub owner: Option<String>,
         /// The arguments of the declaration, such as `x-delivery-limit`, without `x-queue-type`. Times are in
         /// milliseconds and sizes in bytes. A value is an integer, a text or a boolean. In [`Plan::queueing`](crate::Plan)
         /// they include the effect of the queue's policies; see [`Plan::declared_topology`](crate::Plan::declared_topology).
@@ -24,7 +18,7 @@ declare_keys! {
     /// The keys that `[[queue]]` has with every queue broker.
     pub mod queue {
         /// The queue's name: letters, digits, `.`, `_` and `-`.
-        NAME("name", example = r#""mail""#): String;
+        NAME("name", example = r#""mail""#): String, required => name;
     }
 
     /// The keys that it has only with RabbitMQ.
@@ -34,12 +28,12 @@ declare_keys! {
         TYPE("type", example = r#""classic""#): QueueType = QueueType::Quorum, always => queue_type;
         /// Whether the queue survives a restart of its broker; default: true, unless it is exclusive. A quorum queue is
         /// always durable.
-        DURABLE("durable", example = "false"): bool;
+        DURABLE("durable", example = "false"): bool => durable;
         /// Whether the queue is deleted when its last consumer is gone; default: false. Not for quorum queues.
         AUTO_DELETE("auto_delete", example = "true"): bool = false => auto_delete;
         /// The consumer that declares the queue and the bindings to it, each time that it connects; default: the queue
         /// is declared once, before the clients start.
-        OWNER("owner", example = r#""mailer""#): String;
+        OWNER("owner", example = r#""mailer""#): Option<String> = None => owner;
         /// Whether a classic queue belongs to the connection of its `owner`, and is deleted with it; default: false.
         EXCLUSIVE("exclusive", example = "true"): bool = false => exclusive;
         /// The broker through which the queue is declared, and which leads it first; default: 1. Not with `owner`.
@@ -94,18 +88,24 @@ declare_keys! {
     #[derive(Clone, Debug, PartialEq)]
     pub struct Exchange {
         /// The name, which is unique among the exchanges.
-        pub name: String,
+        pub name: String => exchange::NAME | activemq_topic::NAME,
     }
 
     /// The keys of `[[exchange]]`.
     pub mod exchange {
         /// The exchange's name: letters, digits, `.`, `:`, `_` and `-`.
-        NAME("name", example = r#""orders""#): String;
+        NAME("name", example = r#""orders""#): String, required;
         /// The rule by which bindings match: "direct", the default, "fanout", "topic", "headers", or "x-local-random",
         /// which chooses one bound classic queue on the publisher's broker.
         TYPE("type", example = r#""topic""#): ExchangeType = ExchangeType::Direct, always => exchange_type;
         /// The exchange that gets the messages that match no binding; default: none.
         ALTERNATE("alternate", example = r#""amq.fanout""#): Option<String> = None => alternate;
+    }
+
+    /// The keys of ActiveMQ's `[[topic]]`, which is a fanout exchange.
+    pub mod activemq_topic {
+        /// The topic's name: letters, digits, `.`, `_` and `-`.
+        NAME("name", example = r#""orders""#): String, required;
     }
 }
 
@@ -149,20 +149,16 @@ declare_keys! {
     /// A route from an exchange to a queue or to another exchange.
     #[derive(Clone, Debug, PartialEq)]
     pub struct Binding {
-        /// The source exchange.
-        pub exchange: String,
         /// The name of the bound queue or exchange.
         pub destination: String,
         /// Whether the destination is an exchange.
         pub to_exchange: bool,
-        /// The arguments of a binding to a headers exchange, with `x-match` if it is given.
-        pub headers: BTreeMap<String, String>,
     }
 
     /// The keys of `[[binding]]`.
     pub mod binding {
         /// The exchange that the messages come from.
-        EXCHANGE("exchange", example = r#""orders""#): String;
+        EXCHANGE("exchange", example = r#""orders""#): String, required => exchange;
         /// The queue that gets the matching messages.
         QUEUE("queue", example = r#""mail""#): String;
         /// Instead of `queue`: the exchange that gets the matching messages.
@@ -171,7 +167,7 @@ declare_keys! {
         ROUTING_KEY("routing_key", example = r#""order.*""#): String = String::new(), always => routing_key;
         /// For a headers exchange: the headers that a message must have. `x-match` is "all", the default, or "any".
         HEADERS("headers", example = r#"{ x-match = "any", region = "eu" }"#):
-            BTreeMap<String, String> = BTreeMap::new();
+            BTreeMap<String, String> = BTreeMap::new() => headers;
     }
 }
 

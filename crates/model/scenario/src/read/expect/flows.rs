@@ -1,50 +1,48 @@
 //! Reads `expect.flows`.
 
 use plan::diagnostic::unknown;
-use plan::keys::{Custom, TypedKey};
+use plan::keys::TypedKey;
 use plan::matching::{Field, Filter, Part, ValueCheck};
-use plan::tables::expect;
 use plan::tables::flow::keys;
 use plan::{Flow, FlowEnd, FlowKey, Problem, Times, limits};
 
 use super::matching::{self, BY_HELP};
 use crate::names::rules::check_name;
+use crate::read::fields::ReadKey;
 use crate::read::reader::Reader;
+use crate::syntax::document::Item;
 use crate::syntax::document::Node;
 use crate::table::Table;
 use crate::table::report::Report;
-use crate::table::values::Spanned;
+use crate::table::values::{Read, Spanned};
 
-pub(crate) fn flows(reader: &mut Reader, expect: &mut Table<'_>) -> Vec<Flow> {
-    let tables = expect.limited_tables(expect::keys::FLOWS, "flows", limits::FLOWS, &mut reader.report);
-    let mut flows = Vec::new();
-    for table in tables {
-        let span = table.span;
-        reader.record_location(format!("expect.flows.{}", flows.len()), span);
-        let Some(flow) = flow(reader, table) else { continue };
-        if flows.contains(&flow) {
-            reader.report.error(span, Problem::new("duplicate flow"));
+impl ReadKey for Vec<Flow> {
+    fn read_key(reader: &mut Reader, expect: &mut Table<'_>, key: &TypedKey<Self>, _: &Item) -> Option<Self> {
+        let tables = expect.limited_tables(key, "flows", limits::FLOWS, &mut reader.report);
+        let mut flows = Vec::new();
+        for table in tables {
+            let span = table.span;
+            reader.record_location(format!("expect.flows.{}", flows.len()), span);
+            let Some(flow) = flow(reader, table) else { continue };
+            if flows.contains(&flow) {
+                reader.report.error(span, Problem::new("duplicate flow"));
+            }
+            flows.push(flow);
         }
-        flows.push(flow);
+        Some(flows)
     }
-    flows
 }
 
 fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
-    let from = table.required_spanned(keys::FROM, &mut reader.report);
-    let from = from.and_then(|from| end_at(reader, &from));
+    let mut flow: Flow = reader.section(&mut table);
+    let has_from = table.gives(keys::FROM);
     let to = destinations(reader, &mut table);
     let parts = match table.entry(keys::BY) {
         Some(by) => to.as_ref().and_then(|to| matching::parts(&by.item, to.len(), &mut reader.report)),
         None if table.has(keys::AGGREGATES) => to.as_ref().map(|to| vec![Part::of_all(); 1 + to.len()]),
         None => reader.report.check(table.span, Err(Problem::with_help("`by` is missing in a flow", BY_HELP))),
     };
-    let filters = read_filters(&mut table, keys::WHERE, &mut reader.report);
-    let output_filters = read_filters(&mut table, keys::WHERE_OUTPUT, &mut reader.report);
     let values = table.entry(keys::VALUES).map(|entry| matching::value_checks(&entry.item, &mut reader.report));
-    let mut flow: Flow = table.section(&mut reader.report);
-    flow.order = table.optional(keys::ORDER, &mut reader.report);
-    flow.per = table.choice(keys::PER, &mut reader.report);
     let formulas = formulas(&mut table, &mut reader.report);
     if table.has(keys::AGGREGATES) && !table.has(keys::TIMES) {
         flow.times = Times::ExactlyOnce;
@@ -52,22 +50,22 @@ fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
     // A flow from a caller's requests to themselves checks the values of the responses.
     let checks_responses =
         values.as_ref().is_some_and(|it| !it.is_empty()) && to.as_ref().is_some_and(|it| it.len() == 1);
-    if !checks_responses && to.iter().flatten().any(|to| from.as_ref() == Some(to)) {
+    if !checks_responses && has_from && to.iter().flatten().any(|to| *to == flow.from) {
         let problem = Problem::new("`from` and `to` are the same, so the flow would check nothing");
         reader.report.error(table.value_span(keys::TO), problem);
     }
     table.finish(&mut reader.report);
+    if !has_from {
+        return None;
+    }
     let mut to = to?;
     let parts = parts?;
-    flow.from = from?;
     flow.to = to.remove(0);
     flow.alternatives = to;
     flow.by = if let Field::Content(key) = &parts[0].field { key.clone() } else { FlowKey::Value };
     if parts.iter().any(|part| *part != Part::from(flow.by.clone())) {
         flow.parts = parts;
     }
-    flow.filters = filters;
-    flow.output_filters = output_filters;
     flow.values = [values.unwrap_or_default(), formulas.checks].concat();
     flow.initial_values = formulas.initial_values;
     Some(flow)
@@ -91,10 +89,16 @@ fn formulas(table: &mut Table<'_>, report: &mut Report) -> matching::Formulas {
     matching::aggregates(&aggregates.item, report)
 }
 
-fn read_filters(table: &mut Table<'_>, key: &TypedKey<Custom>, report: &mut Report) -> Vec<Filter> {
-    match table.entry(key) {
-        Some(entry) => matching::filters(&entry.item, key.name(), report),
-        None => Vec::new(),
+impl ReadKey for Vec<Filter> {
+    fn read_key(reader: &mut Reader, _: &mut Table<'_>, key: &TypedKey<Self>, item: &Item) -> Option<Self> {
+        Some(matching::filters(item, key.name(), &mut reader.report))
+    }
+}
+
+impl ReadKey for FlowEnd {
+    fn read_key(reader: &mut Reader, _: &mut Table<'_>, _: &TypedKey<Self>, item: &Item) -> Option<Self> {
+        let text = Spanned::read(item, &mut reader.report)?;
+        end_at(reader, &text)
     }
 }
 

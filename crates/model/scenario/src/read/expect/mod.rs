@@ -9,23 +9,24 @@ mod schemas;
 use plan::diagnostic::unknown;
 use plan::keys::{Section as _, TypedKey};
 use plan::tables::expect::{eventually, keys};
-use plan::{Eventually, Expect, Flow, Phases, Problem, Program, Reference, check_suffix};
+use plan::{Eventually, Expect, Flow, Problem, Program, Reference, check_suffix};
 
 pub(crate) use self::crash_points::CrashPoints;
 use self::programs::{check_allowance, check_program_allowance, not_an_oracle};
+use super::fields::ReadKey;
 use super::reader::Reader;
 use super::server::queries::{check_signature, names_checks};
 use crate::help::dialect::Help;
 use crate::help::foreign::Section;
 use crate::names::check_mark;
+use crate::syntax::document::Item;
 use crate::table::Table;
 use crate::table::values::Spanned;
 
-pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases, is_plan: bool) -> Expect {
+pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Expect {
     let Some(mut table) = root.table("expect", &mut reader.report) else { return Expect::blank() };
-    let flows = self::flows::flows(reader, &mut table);
-    let has_flows = !flows.is_empty();
-    let mut expect: Expect = table.section(&mut reader.report);
+    let mut expect: Expect = reader.section(&mut table);
+    let has_flows = !expect.flows.is_empty();
     reader.crash_points = table.optional(keys::CRASH_POINTS.name(), &mut reader.report).unwrap_or_default();
     check_unchecked_services(reader, &table, &expect.unchecked_services);
     let has_checks = table.has(keys::FLOWS) || !expect.unchecked_services.is_empty();
@@ -36,8 +37,9 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases,
         );
         reader.report.error(table.key_span(keys::CRASH_POINTS), problem);
     }
-    expect.reference = reference(reader, &mut table);
-    expect.schemas = schemas::read(reader, &mut table);
+    if expect.reference.is_some() {
+        check_has_inputs(reader, &table, keys::REFERENCE.name());
+    }
     if expect.odd_inputs {
         check_has_inputs(reader, &table, keys::ODD_INPUTS.name());
     }
@@ -56,8 +58,10 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases,
     let system = help.system();
     let catalogue = system.catalogue();
     let check_oracle = |slug: &str| check_oracle(help, slug);
-    if let Some(always) = table.elements(keys::ALWAYS, &mut reader.report) {
-        expect.always = always.into_iter().map(|entry| oracle_entry(reader, entry)).collect();
+    if table.gives(keys::ALWAYS) {
+        for entry in table.given_elements(keys::ALWAYS, &expect.always) {
+            check_oracle_entry(reader, &entry);
+        }
         if !expect.always.is_empty() && expect.always.iter().all(|entry| entry.starts_with('-')) {
             expect.always.insert(0, "default".into());
         }
@@ -69,17 +73,18 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases,
             reader.report.error(table.value_span(keys::ALWAYS), problem);
         }
     }
-    for never in table.elements(keys::NEVER, &mut reader.report).unwrap_or_default() {
+    for (index, never) in table.given_elements(keys::NEVER, &expect.never).iter().enumerate() {
         reader.names.check_condition(&never.value, never.span, &mut reader.report);
-        reader.record_location(format!("expect.never.{}", expect.never.len()), never.span);
-        expect.never.push(never.value);
+        reader.record_location(format!("expect.never.{index}"), never.span);
     }
-    expect.sometimes = slugs(reader, &mut table, keys::SOMETIMES, "mark", &|slug| check_mark(help, slug));
-    expect.allow = slugs(reader, &mut table, keys::ALLOW, "anomaly", &|slug| {
+    check_slugs(reader, &table.given_elements(keys::SOMETIMES, &expect.sometimes), "mark", &|slug| {
+        check_mark(help, slug)
+    });
+    check_slugs(reader, &table.given_elements(keys::ALLOW, &expect.allow), "anomaly", &|slug| {
         // A signature such as `lost-write/acked-one` begins with the oracle that raises it.
         let stem = slug.split('/').next().unwrap_or(slug);
         if stem == Flow::SLUG {
-            return check_has_flows().and_then(|()| check_allowance(slug, &flows));
+            return check_has_flows().and_then(|()| check_allowance(slug, &expect.flows));
         }
         if stem == Program::SLUG {
             // Shrinking may remove the service from a stored plan.
@@ -99,16 +104,12 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases,
         let known = catalogue.allowances.iter().map(|allowance| allowance.slug).chain(oracles);
         Err(Section::Oracles.explain(help, stem, unknown("anomaly", slug, known)))
     });
-    for eventually in table.tables(keys::EVENTUALLY, &mut reader.report) {
-        reader.record_location(format!("expect.eventually.{}", expect.eventually.len()), eventually.span);
-        expect.eventually.extend(self::eventually(reader, eventually, phases));
-    }
     let check_expected = |slug: &str| match slug {
         Flow::SLUG => check_has_flows(),
         _ if names_checks(slug) => check_signature(slug, &checks),
         _ => check_oracle(slug),
     };
-    expect.violation = slugs(reader, &mut table, keys::VIOLATION, "oracle", &check_expected);
+    check_slugs(reader, &table.given_elements(keys::VIOLATION, &expect.violation), "oracle", &check_expected);
     for slug in &expect.violation {
         let problem = if expect.allow.contains(slug) {
             format!("`{slug}` is both expected as a violation and allowed")
@@ -120,15 +121,16 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, phases: &Phases,
         reader.report.error(table.value_span(keys::VIOLATION), Problem::new(problem));
     }
     table.finish(&mut reader.report);
-    Expect { flows, ..expect }
+    expect
 }
 
-fn reference(reader: &mut Reader, expect: &mut Table<'_>) -> Option<Reference> {
-    let mut table = expect.table(keys::REFERENCE, &mut reader.report)?;
-    let reference = table.section(&mut reader.report);
-    table.finish(&mut reader.report);
-    check_has_inputs(reader, expect, keys::REFERENCE.name());
-    Some(reference)
+impl ReadKey for Option<Reference> {
+    fn read_key(reader: &mut Reader, expect: &mut Table<'_>, key: &TypedKey<Self>, _: &Item) -> Option<Self> {
+        let mut table = expect.table(key, &mut reader.report)?;
+        let reference = reader.section(&mut table);
+        table.finish(&mut reader.report);
+        Some(Some(reference))
+    }
 }
 
 /// Checks a key that follows the inputs of built-in producers and callers through programs.
@@ -149,8 +151,8 @@ fn check_unchecked_services(reader: &mut Reader, expect: &Table<'_>, services: &
     }
 }
 
-/// An entry of `always`: `default`, a slug, or `-slug`.
-fn oracle_entry(reader: &mut Reader, entry: Spanned<String>) -> String {
+/// Checks an entry of `always`: `default`, a slug, or `-slug`.
+fn check_oracle_entry(reader: &mut Reader, entry: &Spanned<String>) {
     let slug = entry.value.strip_prefix('-').unwrap_or(&entry.value);
     let system = reader.names.system;
     let result = match (slug, system.catalogue().oracles.iter().find(|oracle| oracle.slug == slug)) {
@@ -160,7 +162,6 @@ fn oracle_entry(reader: &mut Reader, entry: Spanned<String>) -> String {
         _ => check_oracle(reader.names.help, slug),
     };
     reader.report.check(entry.span, result);
-    entry.value
 }
 
 fn check_oracle(help: &dyn Help, slug: &str) -> Result<(), Problem> {
@@ -183,34 +184,41 @@ fn check_oracle(help: &dyn Help, slug: &str) -> Result<(), Problem> {
     }
 }
 
-fn slugs(
+fn check_slugs(
     reader: &mut Reader,
-    table: &mut Table<'_>,
-    key: &TypedKey<Vec<String>>,
+    slugs: &[Spanned<String>],
     kind: &str,
     check: &dyn Fn(&str) -> Result<(), Problem>,
-) -> Vec<String> {
-    let mut slugs: Vec<String> = Vec::new();
-    for slug in table.elements(key, &mut reader.report).unwrap_or_default() {
+) {
+    for (index, slug) in slugs.iter().enumerate() {
         reader.report.check(slug.span, check(&slug.value));
-        if slugs.contains(&slug.value) {
+        if slugs[..index].iter().any(|earlier| earlier.value == slug.value) {
             reader.report.error(slug.span, Problem::new(format!("duplicate {kind} `{}`", slug.value)));
         }
-        slugs.push(slug.value);
     }
-    slugs
 }
 
-fn eventually(reader: &mut Reader, mut table: Table<'_>, phases: &Phases) -> Option<Eventually> {
-    let that = table.required_spanned(eventually::THAT, &mut reader.report);
-    if let Some(that) = &that {
-        reader.names.check_condition(&that.value, that.span, &mut reader.report);
+impl ReadKey for Vec<Eventually> {
+    fn read_key(reader: &mut Reader, expect: &mut Table<'_>, key: &TypedKey<Self>, _: &Item) -> Option<Self> {
+        let mut entries = Vec::new();
+        for table in expect.tables(key, &mut reader.report) {
+            reader.record_location(format!("expect.eventually.{}", entries.len()), table.span);
+            entries.push(eventually(reader, table));
+        }
+        Some(entries)
     }
-    let within = table.required_spanned(eventually::WITHIN, &mut reader.report);
-    if let Some(within) = within.as_ref().filter(|within| within.value > phases.settle) {
-        let message = format!("settle lasts only {}, so this cannot be judged within {}", phases.settle, within.value);
-        reader.report.error(within.span, Problem::new(message));
+}
+
+fn eventually(reader: &mut Reader, mut table: Table<'_>) -> Eventually {
+    let entry: Eventually = reader.section(&mut table);
+    if table.gives(eventually::THAT) {
+        reader.names.check_condition(&entry.that, table.value_span(eventually::THAT), &mut reader.report);
+    }
+    let settle = reader.plan.phases.settle;
+    if entry.within > settle {
+        let message = format!("settle lasts only {settle}, so this cannot be judged within {}", entry.within);
+        reader.report.error(table.value_span(eventually::WITHIN), Problem::new(message));
     }
     table.finish(&mut reader.report);
-    Some(Eventually { that: that?.value, within: within?.value })
+    entry
 }

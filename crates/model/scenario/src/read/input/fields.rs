@@ -2,10 +2,12 @@
 
 use indexmap::IndexMap;
 use plan::Problem;
-use plan::input::{Field, Fields};
+use plan::input::{Field, Fields, Placeholders};
 use plan::keys::{Custom, TypedKey};
 
+use crate::read::fields::ReadKey;
 use crate::read::placeholders::check_placeholders;
+use crate::read::reader::Reader;
 use crate::syntax::document::{Item, Node};
 use crate::table::Table;
 use crate::table::report::Report;
@@ -18,6 +20,13 @@ pub(crate) fn fields(
     report: &mut Report,
 ) -> Option<Fields> {
     entries(&table.entry(key)?.item, placeholders, report)
+}
+
+/// The `fields` of a caller, whose requests have no key.
+impl ReadKey for Option<Fields> {
+    fn read_key(reader: &mut Reader, _: &mut Table<'_>, _: &TypedKey<Self>, item: &Item) -> Option<Self> {
+        entries(item, &Placeholders::NAMES, &mut reader.report).map(Some)
+    }
 }
 
 fn entries(item: &Item, placeholders: &[&str], report: &mut Report) -> Option<Fields> {

@@ -9,7 +9,7 @@ mod value;
 
 pub(crate) use check::check;
 pub(crate) use metadata::{check_queue_header, kafka_headers, message_type, properties};
-pub(crate) use value::{key, value};
+pub(crate) use value::{complete_key, value};
 
 use plan::input::Placeholders;
 

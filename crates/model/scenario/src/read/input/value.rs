@@ -3,7 +3,7 @@
 use indexmap::IndexMap;
 use plan::input::{Field, Fields, Format, Input, Placeholders, Schema};
 use plan::tables::producer::{kafka, workload};
-use plan::{Payload, Problem, Size, limits};
+use plan::{Payload, Problem, Producer, Size, limits};
 
 use super::content::content;
 use super::{GENERATED, fields, varies_by_record};
@@ -13,23 +13,21 @@ use crate::table::Table;
 use crate::table::report::Report;
 use crate::table::values::Spanned;
 
-/// Reads `key` and `key_format`, and returns the template of a key.
-pub(crate) fn key(reader: &mut Reader, table: &mut Table<'_>, input: &mut Option<Input>) -> String {
+/// Reads `key_format`, and checks `key` or gives it its default.
+pub(crate) fn complete_key(reader: &mut Reader, table: &mut Table<'_>, producer: &mut Producer) {
     // A broker without `key_format` sends no keys: they only group its messages, by `{k}`.
     let is_sent = table.declaration(reader.report.system, kafka::KEY_FORMAT.name()).is_some();
     let formats: Vec<_> = Format::ALL.iter().copied().filter(|(_, format)| !format.needs_schema()).collect();
     let format = table.one_of(kafka::KEY_FORMAT, &formats, &mut reader.report).unwrap_or_default();
-    let key = table.spanned(workload::KEY, &mut reader.report).map(|Spanned { value, span }| {
+    if table.gives(workload::KEY) {
         let names = if is_sent { [&["k"][..], &Placeholders::NAMES].concat() } else { vec!["k"] };
-        check_placeholders(&value, span, &names, &mut reader.report);
-        value
-    });
-    let key =
-        key.unwrap_or_else(|| if matches!(format, Format::Int | Format::Long) { "{k}" } else { "key-{k}" }.into());
-    if format != Format::Text || varies_by_record(&key) {
-        input.get_or_insert_default().key_format = format;
+        check_placeholders(&producer.key, table.value_span(workload::KEY), &names, &mut reader.report);
+    } else {
+        producer.key = if matches!(format, Format::Int | Format::Long) { "{k}" } else { "key-{k}" }.into();
     }
-    key
+    if format != Format::Text || varies_by_record(&producer.key) {
+        producer.input.get_or_insert_default().key_format = format;
+    }
 }
 
 /// Reads `value`, `template`, `fields`, `samples`, `format` and `schema`.

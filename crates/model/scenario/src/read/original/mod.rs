@@ -15,7 +15,7 @@ use crate::syntax::document::{Entry, Item, Node};
 use crate::syntax::overrides::flatten;
 use crate::table::Table;
 use crate::table::report::Report;
-use crate::table::values::{Spanned, report_wrong_type};
+use crate::table::values::report_wrong_type;
 
 /// The path of the location of `[original]`.
 pub(crate) const TABLE: &str = "original";
@@ -30,13 +30,15 @@ pub(crate) const NOT_DRAWN: &str = "original.not-drawn.";
 pub(crate) fn original(reader: &mut Reader, root: &mut Table<'_>) {
     let Some(mut table) = root.table("original", &mut reader.report) else { return };
     reader.record_location(TABLE, root.key_span("original"));
-    reader.plan.original.release = release(&mut table, keys::RELEASE, &mut reader.report);
-    table.fields(&mut reader.plan.original, &mut reader.report);
+    // `settings::add` fills this field, also from the `config` of the cluster.
+    let config = table.take(keys::CONFIG);
+    reader.plan.original = reader.section(&mut table);
+    check_release(&table, keys::RELEASE, &mut reader.plan.original.release, &mut reader.report);
     if reader.plan.original.plugins.iter().any(String::is_empty) {
         reader.report.error(table.value_span(keys::PLUGINS), Problem::new("the name of a plugin is empty"));
     }
-    if let Some(config) = table.entry(keys::CONFIG) {
-        for (name, span, item) in flatten(entries(&config.item, &mut reader.report)) {
+    if let Some(config) = config {
+        for (name, span, item) in flatten(entries(config, &mut reader.report)) {
             settings::add(reader, Owner::Cluster, &name, span, item);
         }
     }
@@ -45,19 +47,28 @@ pub(crate) fn original(reader: &mut Reader, root: &mut Table<'_>) {
     record_undrawn(reader, root);
 }
 
-/// Reads a folder or a version. A wrong value counts as a release too, so that it causes no further errors.
-pub(crate) fn release(table: &mut Table<'_>, key: &TypedKey<String>, report: &mut Report) -> Option<String> {
-    let Some(Spanned { value, span }) = table.spanned(key, report) else {
-        return table.has(key).then(String::new);
-    };
-    if value.is_empty() {
-        report.error(span, Problem::with_help(format!("`{key}` is empty"), "write a folder, or a version"));
+/// Checks a folder or a version. A wrong value counts as a release too, so that it causes no further errors.
+fn check_release(table: &Table<'_>, key: &TypedKey<Option<String>>, release: &mut Option<String>, report: &mut Report) {
+    if release.as_deref() == Some("") {
+        report.error(
+            table.value_span(key),
+            Problem::with_help(format!("`{key}` is empty"), "write a folder, or a version"),
+        );
     }
-    Some(value)
+    if table.has(key) {
+        release.get_or_insert_default();
+    }
 }
 
-/// Reads `original.topic_config`, which needs the topics.
-pub(crate) fn topic_configs(reader: &mut Reader, document: &Item, topics: &[Topic]) {
+/// Gives each topic its settings for the original: those of `original.topic_config`, and those passed from its `config`.
+pub(crate) fn topic_configs(reader: &mut Reader, document: &Item, topics: &mut [Topic]) {
+    read_topic_configs(reader, document, topics);
+    for topic in topics {
+        topic.original_config = reader.original_topic_configs.remove(&topic.name).unwrap_or_default();
+    }
+}
+
+fn read_topic_configs(reader: &mut Reader, document: &Item, topics: &[Topic]) {
     let Some(item) = document.get("original").and_then(|table| table.get(keys::TOPIC_CONFIG.name())) else { return };
     if topics.is_empty() {
         let problem = Problem::with_help("`topic_config` needs a topic of Kafka", "leave it out");

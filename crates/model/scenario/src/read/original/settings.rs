@@ -2,6 +2,7 @@
 
 use plan::keys::TypedKey;
 use plan::settings::Scope;
+use plan::tables::kafka::topic;
 use plan::{Config, Problem, Value, find_setting};
 use strsim::damerau_levenshtein;
 
@@ -9,8 +10,9 @@ use super::PASSED;
 use crate::help::dialect::Help;
 use crate::help::foreign::Section;
 use crate::help::misplaced;
-use crate::read::config::{parse_value, settings_except};
+use crate::read::config::{parse_value, settings, settings_except};
 use crate::read::dialect::Reading;
+use crate::read::fields::ReadKey;
 use crate::read::reader::Reader;
 use crate::syntax::document::{Item, Node};
 use crate::syntax::span::Span;
@@ -49,13 +51,24 @@ impl Owner<'_> {
     }
 }
 
+impl ReadKey for Config {
+    fn read_key(reader: &mut Reader, table: &mut Table<'_>, key: &TypedKey<Self>, item: &Item) -> Option<Self> {
+        Some(match key.default_value().scope() {
+            Scope::Cluster => config(reader, table, item, Owner::Cluster),
+            Scope::Topic => {
+                config(reader, table, item, Owner::Topic(table.text(topic::keys::NAME).unwrap_or_default()))
+            }
+            scope => settings(item, scope, &mut reader.report),
+        })
+    }
+}
+
 /// Reads the `config` of the cluster or a topic. With a release, the settings that are not simulated go to the original.
-pub(crate) fn config(reader: &mut Reader, table: &mut Table<'_>, key: &TypedKey<Config>, owner: Owner<'_>) -> Config {
+fn config(reader: &mut Reader, table: &Table<'_>, item: &Item, owner: Owner<'_>) -> Config {
     let help = reader.names.help;
     let scope = owner.scope();
     let has_release = reader.plan.original.is_selected();
-    let Some(entry) = table.entry(key) else { return Config::new(scope) };
-    let (config, others) = settings_except(&entry.item, scope, &mut reader.report);
+    let (config, others) = settings_except(item, scope, &mut reader.report);
     for (name, span, item, mut problem) in others {
         match (has_release, is_mistake(help, scope, &name)) {
             (true, false) => {
@@ -108,7 +121,7 @@ pub(super) fn add(reader: &mut Reader, owner: Owner<'_>, name: &str, span: Span,
     };
     let settings = match owner {
         Owner::Cluster => &mut reader.plan.original.config,
-        Owner::Topic(topic) => reader.plan.original.topic_configs.entry(topic.to_owned()).or_default(),
+        Owner::Topic(topic) => reader.original_topic_configs.entry(topic.to_owned()).or_default(),
     };
     settings.insert(name.to_owned(), value);
 }

@@ -1,6 +1,6 @@
-//! Reads and checks the key `upgrade_to` of faults.
+//! Checks the key `upgrade_to` of faults.
 
-use plan::tables::fault::keys::UPGRADE_TO;
+use plan::fault::keys::UPGRADE_TO;
 use plan::{FaultType, Plan, Problem, Selector};
 
 use crate::read::reader::Reader;
@@ -18,9 +18,12 @@ const RESTARTING: [FaultType; 6] = [
     FaultType::NewAddress,
 ];
 
-/// Reads the key from the table of the fault `id`.
-pub(crate) fn read(reader: &mut Reader, table: &mut Table<'_>, id: &str, kind: FaultType) {
-    let Some(release) = super::release(table, UPGRADE_TO, &mut reader.report) else { return };
+/// Checks the key in the table of a fault of this kind.
+pub(crate) fn check(reader: &mut Reader, table: &Table<'_>, release: &mut Option<String>, kind: FaultType) {
+    super::check_release(table, UPGRADE_TO, release, &mut reader.report);
+    if release.is_none() {
+        return;
+    }
     if !RESTARTING.contains(&kind) {
         let help = format!("use one of: {}", RESTARTING.map(FaultType::name).join(", "));
         let message =
@@ -33,7 +36,6 @@ pub(crate) fn read(reader: &mut Reader, table: &mut Table<'_>, id: &str, kind: F
             Problem::with_help(format!("`{UPGRADE_TO}` needs an original broker"), help),
         );
     }
-    reader.plan.original.upgrades.insert(id.to_owned(), release);
 }
 
 /// Checks that each fault with the key acts on the original's nodes. The plan has a fault for each table.
@@ -51,7 +53,7 @@ pub(crate) fn check_targets(document: &Item, plan: &Plan, report: &mut Report) {
 
 /// Whether all nodes that a selector can name are brokers or metadata nodes.
 fn selects_originals(plan: &Plan, selector: &Selector) -> bool {
-    let groups = ["brokers", plan.machines().metadata_nodes().group];
+    let groups = ["brokers", plan.quorum().nodes().group];
     let is_original = |node: &String| groups.iter().filter_map(|group| plan.group(group)).any(|it| it.contains(node));
     match selector {
         Selector::Node(node) => is_original(node),

@@ -15,8 +15,12 @@ pub(super) fn read(reader: &mut Reader, table: &mut Table<'_>, program: &mut Pro
     if !table.has(keys::IMAGE) {
         return reject_keys(reader, table);
     }
-    let image = table.optional(keys::IMAGE, &mut reader.report);
-    let mut container: Container = table.section(&mut reader.report);
+    let entrypoint = table.take(keys::ENTRYPOINT).and_then(|item| match &item.node {
+        Node::Array(items) if items.is_empty() => Some(Vec::new()),
+        _ => words(reader, item, "entrypoint", true),
+    });
+    let container = Container { entrypoint, ..reader.section(table) };
+    let image = table.given(keys::IMAGE, &container.image).map(|image| image.value);
     let mut check = |key: &'static str, value: &Option<String>, is_valid: fn(&str) -> bool, help: &str| {
         let Some(value) = value else { return };
         let problem = Problem::with_help(format!("`{key}` is not valid"), format!("write {help}"));
@@ -48,11 +52,6 @@ pub(super) fn read(reader: &mut Reader, table: &mut Table<'_>, program: &mut Pro
         |it| signal_number(it).is_some(),
         "a signal such as \"SIGINT\"",
     );
-    container.image = image.unwrap_or_default();
-    container.entrypoint = table.entry(keys::ENTRYPOINT).and_then(|entry| match &entry.item.node {
-        Node::Array(items) if items.is_empty() => Some(Vec::new()),
-        _ => words(reader, &entry.item, "entrypoint", true),
-    });
     program.container = Some(container);
     if !program.shared_folders.is_empty() {
         let problem = Problem::with_help(

@@ -1,22 +1,10 @@
-//! Reads and checks the order in which programs and servers first start.
+//! Checks the order in which programs and servers first start.
 
 use std::collections::BTreeSet;
 
-use plan::tables::program::process;
 use plan::{Problem, Program, Server};
 
-use super::words;
 use crate::read::reader::Reader;
-use crate::table::Table;
-
-pub(super) fn read(reader: &mut Reader, table: &mut Table<'_>, program: &mut Program) {
-    program.health =
-        table.entry(process::HEALTH).and_then(|entry| words(reader, &entry.item, "health", true)).unwrap_or_default();
-
-    reader
-        .start_keys
-        .insert(program.service.clone(), [process::DEPENDS_ON, process::HEALTH].map(|key| table.value_span(key)));
-}
 
 /// Checks `depends_on` and `health`, after all programs and servers have been read.
 pub(crate) fn check(reader: &mut Reader, servers: &[Server]) {

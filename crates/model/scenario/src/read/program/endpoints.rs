@@ -1,4 +1,4 @@
-//! Reads `port` and `aliases`, and checks host names and placeholders once all endpoints are known.
+//! Reads `aliases`, and checks host names and placeholders once all endpoints are known.
 
 use std::fmt::Display;
 
@@ -8,47 +8,37 @@ use plan::tables::cluster;
 use plan::{Alias, Endpoint, Plan, Problem, limits, placeholders};
 
 use crate::names::rules::is_valid_name;
+use crate::read::fields::ReadKey;
 use crate::read::reader::{AliasOwner, Mentions, Reader};
+use crate::syntax::document::Item;
 use crate::syntax::span::Span;
 use crate::table::Table;
 use crate::table::report::Report;
-use crate::table::values::Spanned;
+use crate::table::values::{Read, Spanned};
 
 /// The longest name that DNS can carry.
 const MAX_HOST_BYTES: usize = 253;
 
-/// Reads the `aliases` of the endpoint with this name.
-pub(crate) fn aliases(
-    reader: &mut Reader,
-    table: &mut Table<'_>,
-    key: &TypedKey<Vec<String>>,
-    name: &str,
-) -> Vec<Alias> {
-    read_aliases(reader, table, key, &AliasOwner::Named(name.to_owned()))
-}
-
-pub(crate) fn cluster_aliases(reader: &mut Reader, table: &mut Table<'_>) -> Vec<Alias> {
-    read_aliases(reader, table, cluster::keys::ALIASES, &AliasOwner::Cluster)
-}
-
-fn read_aliases(
-    reader: &mut Reader,
-    table: &mut Table<'_>,
-    key: &TypedKey<Vec<String>>,
-    owner: &AliasOwner,
-) -> Vec<Alias> {
-    let texts = table.elements(key, &mut reader.report).unwrap_or_default();
-    if texts.len() > limits::ALIASES {
-        let message = format!("there are {} `aliases`, and the limit is {}", texts.len(), limits::ALIASES);
-        reader.report.error(table.key_span(key), Problem::new(message));
-        return Vec::new();
+impl ReadKey for Vec<Alias> {
+    fn read_key(reader: &mut Reader, table: &mut Table<'_>, key: &TypedKey<Self>, item: &Item) -> Option<Self> {
+        let owner = if key.declaration.is(&cluster::keys::ALIASES.declaration) {
+            AliasOwner::Cluster
+        } else {
+            AliasOwner::Named(table.text("name").unwrap_or_default().to_owned())
+        };
+        let texts = Vec::<Spanned<String>>::read(item, &mut reader.report)?;
+        if texts.len() > limits::ALIASES {
+            let message = format!("there are {} `aliases`, and the limit is {}", texts.len(), limits::ALIASES);
+            reader.report.error(table.key_span(key), Problem::new(message));
+            return None;
+        }
+        let read = |Spanned { value, span }: Spanned<String>| {
+            let alias = reader.report.check(span, parse_alias(&value))?;
+            reader.mentions.aliases.push((owner.clone(), Spanned { value: alias.clone(), span }));
+            Some(alias)
+        };
+        Some(texts.into_iter().filter_map(read).collect())
     }
-    let read = |Spanned { value, span }: Spanned<String>| {
-        let alias = reader.report.check(span, parse_alias(&value))?;
-        reader.mentions.aliases.push((owner.clone(), Spanned { value: alias.clone(), span }));
-        Some(alias)
-    };
-    texts.into_iter().filter_map(read).collect()
 }
 
 fn parse_alias(text: &str) -> Result<Alias, Problem> {

@@ -2,34 +2,45 @@
 
 use std::path::Path;
 
-use plan::tables::program::{keys, process};
+use plan::keys::TypedKey;
+use plan::tables::program::{Volumes, keys, process};
 use plan::{Problem, Program};
 
-use super::{check_text, texts};
+use super::check_text;
 use crate::names::rules::check_name;
+use crate::read::fields::ReadKey;
 use crate::read::reader::Reader;
+use crate::read::texts;
+use crate::syntax::document::Item;
 use crate::table::Table;
-use crate::table::values::Spanned;
+use crate::table::values::{Read, Spanned};
 
-pub(super) fn read(reader: &mut Reader, table: &mut Table<'_>, program: &mut Program) {
-    let report = &mut reader.report;
-    let [shared, volumes] = [process::SHARED_FOLDERS, process::VOLUMES].map(|key| table.elements(key, report));
-    let folder = |Spanned { value, span }: Spanned<String>| report.check(span, check_path(&value)).map(|()| value);
-    program.shared_folders = shared.into_iter().flatten().filter_map(folder).collect();
-    for Spanned { value, span } in volumes.into_iter().flatten() {
-        if let Some((target, source)) = report.check(span, volume(&value))
-            && program.volumes.insert(target.to_owned(), source.map(str::to_owned)).is_some()
-        {
-            report.error(span, Problem::with_help(format!("two volumes have the target `{target}`"), "remove one"));
+impl ReadKey for Volumes {
+    fn read_key(reader: &mut Reader, _: &mut Table<'_>, _: &TypedKey<Self>, item: &Item) -> Option<Self> {
+        let report = &mut reader.report;
+        let mut volumes = Volumes::new();
+        for Spanned { value, span } in Vec::<Spanned<String>>::read(item, report)? {
+            if let Some((target, source)) = report.check(span, volume(&value))
+                && volumes.insert(target.to_owned(), source.map(str::to_owned)).is_some()
+            {
+                report.error(span, Problem::with_help(format!("two volumes have the target `{target}`"), "remove one"));
+            }
         }
+        Some(volumes)
     }
 }
 
-/// Reads the keys that a program has, and a server lacks.
-pub(super) fn read_results(reader: &mut Reader, table: &mut Table<'_>, program: &mut Program) {
-    program.files = texts(reader, table, keys::FILES, check_file);
+pub(super) fn check_shared_folders(reader: &mut Reader, table: &Table<'_>, program: &Program) {
+    for Spanned { value, span } in table.given_elements(process::SHARED_FOLDERS, &program.shared_folders) {
+        reader.report.check(span, check_path(&value));
+    }
+}
+
+/// Checks the keys that a program has, and a server lacks.
+pub(super) fn check_results(reader: &mut Reader, table: &mut Table<'_>, program: &Program) {
+    texts::check(reader, table, keys::FILES, check_file);
     reader.names.facts.extend(program.files.keys().cloned());
-    program.shared_volumes = texts(reader, table, keys::SHARED_VOLUMES, check_shared_volume);
+    texts::check(reader, table, keys::SHARED_VOLUMES, check_shared_volume);
     if !program.shared_volumes.is_empty() && program.container.is_some() {
         let help = "run the services that share it with a `command` of this machine";
         let problem = Problem::with_help("a program in an image cannot have `shared_volumes`", help);
@@ -37,7 +48,7 @@ pub(super) fn read_results(reader: &mut Reader, table: &mut Table<'_>, program: 
     }
 }
 
-fn check_file(_: &Reader, name: &str, path: &str) -> Result<(), Problem> {
+fn check_file(name: &str, path: &str) -> Result<(), Problem> {
     check_name(name)?;
     check_path(path)?;
     let (folder, file) = path.rsplit_once('/').unwrap_or(("", path));
@@ -48,7 +59,7 @@ fn check_file(_: &Reader, name: &str, path: &str) -> Result<(), Problem> {
     Ok(())
 }
 
-fn check_shared_volume(_: &Reader, name: &str, path: &str) -> Result<(), Problem> {
+fn check_shared_volume(name: &str, path: &str) -> Result<(), Problem> {
     check_name(name)?;
     match volume(path)? {
         (_, None) if !name.starts_with('.') => Ok(()),

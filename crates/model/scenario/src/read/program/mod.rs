@@ -6,19 +6,18 @@ pub(crate) mod endpoints;
 mod folders;
 pub(crate) mod services;
 
-use indexmap::IndexMap;
 use plan::tables::container::keys::IMAGE;
 use plan::tables::program::{keys, process};
 use plan::tables::service;
-use plan::write::{string_array, text};
-use plan::{Duration, Problem, Program, limits};
+use plan::write::string_array;
+use plan::{Problem, Program, limits};
 
 use super::reader::Reader;
+use super::texts::{self, quoted_text};
 use crate::names::rules::check_name;
 use crate::syntax::document::{Entry, Item, Node};
 use crate::syntax::words::split_command;
 use crate::table::Table;
-use crate::table::key::KeyName;
 use crate::table::values::Spanned;
 
 /// Reads the program of a service that has `command` or `image`.
@@ -32,10 +31,8 @@ pub(crate) fn program(reader: &mut Reader, table: &mut Table<'_>, service: &str,
     for key in [process::COMMAND.name(), process::ENV.name()] {
         reader.record_location(format!("program.{service}.{key}"), table.value_span(key));
     }
-    let mut program = process(reader, table, service.to_owned(), "program");
-    folders::read_results(reader, table, &mut program);
-    program.port = table.optional(process::PORT, &mut reader.report);
-    program.aliases = endpoints::aliases(reader, table, process::ALIASES, service);
+    let program = process(reader, table, service.to_owned(), "program");
+    folders::check_results(reader, table, &program);
     if count == 1 && table.has(service::keys::COUNT) {
         reader.single_instances.push(service.to_owned());
     }
@@ -49,18 +46,22 @@ pub(crate) fn program(reader: &mut Reader, table: &mut Table<'_>, service: &str,
 
 /// Reads the keys that programs and servers share. `label` names the kind of table in errors.
 pub(crate) fn process(reader: &mut Reader, table: &mut Table<'_>, name: String, label: &str) -> Program {
-    let command =
-        table.entry(process::COMMAND).and_then(|entry| words(reader, &entry.item, "command", !table.has(IMAGE)));
-    let mut program = Program::new(name, command.unwrap_or_default());
-    program.env = texts(reader, table, process::ENV, check_variable);
-    program.dir = dir(reader, table);
-    folders::read(reader, table, &mut program);
+    // A command has a syntax of its own, with help for a line of a shell.
+    let command = table.take(process::COMMAND).and_then(|item| words(reader, item, "command", !table.has(IMAGE)));
+    let health = table.take(process::HEALTH).and_then(|item| words(reader, item, "health", true));
+    if table.text(process::RESTART) == Some("never") {
+        table.take(process::RESTART);
+        let problem = Problem::with_help("a program is always restarted", "write a delay that is longer than the run");
+        reader.report.error(table.value_span(process::RESTART), problem);
+    }
+    reader.start_keys.insert(name.clone(), [process::DEPENDS_ON, process::HEALTH].map(|key| table.value_span(key)));
+    let mut program = Program { health: health.unwrap_or_default(), ..Program::new(name, command.unwrap_or_default()) };
+    reader.fields(table, &mut program);
+    check_env(reader, table);
+    table.check(process::DIR, check_dir(&program.dir), &mut reader.report);
+    folders::check_shared_folders(reader, table, &program);
     container::read(reader, table, &mut program);
-    dependencies::read(reader, table, &mut program);
-    program.facts = texts(reader, table, process::FACTS, check_fact);
-    program.restart = restart(reader, table);
-    table.fields(&mut program, &mut reader.report);
-    program.hashes = texts(reader, table, process::HASHES, |_, _, _| Ok(()));
+    texts::check(reader, table, process::FACTS, check_fact);
     if program.facts.len() > limits::FACTS {
         let message = format!("a {label} can have at most {} `facts`", limits::FACTS);
         reader.report.error(table.key_span(process::FACTS), Problem::new(message));
@@ -131,17 +132,6 @@ fn argument(reader: &mut Reader, item: &Item) -> Option<String> {
     reader.report.check(item.span, result)
 }
 
-/// The value of a string. For a number or a boolean, the problem's help shows it in quotes.
-fn quoted_text(value: &Item, label: &str) -> Result<String, Problem> {
-    let message = format!("{label} must be a text, not {}", value.type_name());
-    match &value.node {
-        Node::Text(text) => Ok(text.clone()),
-        Node::Table(_) => Err(Problem::with_help(message, "put a name with dots in quotes, as in \"a.b\" = \"c\"")),
-        Node::Array(_) | Node::Datetime => Err(Problem::with_help(message, "write one text in quotes")),
-        _ => Err(Problem::with_help(message, format!("write {}", text(&crate::syntax::document::to_toml(value))))),
-    }
-}
-
 /// Checks a text that is passed to a process.
 pub(crate) fn check_text(text: &str) -> Result<(), Problem> {
     if text.contains('\0') {
@@ -153,42 +143,22 @@ pub(crate) fn check_text(text: &str) -> Result<(), Problem> {
     Ok(())
 }
 
-/// Checks the name and the value of a table's entry.
-type Check = fn(&Reader, &str, &str) -> Result<(), Problem>;
-
-/// Reads a table of texts, in the order of the file. An invalid entry keeps its name, so that its users get no errors.
-pub(crate) fn texts(
-    reader: &mut Reader,
-    table: &mut Table<'_>,
-    key: impl KeyName,
-    check: Check,
-) -> IndexMap<String, String> {
-    let key = key.name();
-    let Some(Entry { item, .. }) = table.entry(key) else { return IndexMap::new() };
-    let Some(entries) = item.entries() else {
-        let message = format!("`{key}` must be a table, not {}", item.type_name());
-        reader.report.error(item.span, Problem::with_help(message, format!("write {key} = {{ NAME = \"...\" }}")));
-        return IndexMap::new();
-    };
-    let read = |Entry { key: name, item, .. }: &Entry| {
-        let value = quoted_text(item, &format!("`{name}` in `{key}`"));
-        let value = value.and_then(|value| check(reader, name, &value).map(|()| value));
-        if key == process::ENV.name() {
-            endpoints::note_placeholders(reader, item.text().unwrap_or_default(), item.span);
-        }
-        (name.clone(), reader.report.check(item.span, value).unwrap_or_default())
-    };
-    entries.iter().map(read).collect()
+/// Checks the variables under `env`.
+pub(crate) fn check_env(reader: &mut Reader, table: &mut Table<'_>) {
+    texts::check(reader, table, process::ENV, check_variable);
+    for (_, Spanned { value, span }) in texts::entries(table, process::ENV) {
+        endpoints::note_placeholders(reader, value, span);
+    }
 }
 
-pub(crate) fn check_variable(_: &Reader, name: &str, value: &str) -> Result<(), Problem> {
+fn check_variable(name: &str, value: &str) -> Result<(), Problem> {
     if name.is_empty() || name.contains(['=', '\0']) {
         return Err(Problem::new("the name of an environment variable cannot be empty, or contain `=` or NUL"));
     }
     check_text(value)
 }
 
-pub(crate) fn check_fact(_: &Reader, name: &str, pattern: &str) -> Result<(), Problem> {
+fn check_fact(name: &str, pattern: &str) -> Result<(), Problem> {
     check_name(name)?;
     if pattern.len() > limits::PATTERN_BYTES {
         return Err(Problem::new(format!("a regular expression must have at most {} bytes", limits::PATTERN_BYTES)));
@@ -206,23 +176,10 @@ pub(crate) fn check_fact(_: &Reader, name: &str, pattern: &str) -> Result<(), Pr
     }
 }
 
-pub(crate) fn dir(reader: &mut Reader, table: &mut Table<'_>) -> String {
-    let Some(Spanned { value, span }) = table.spanned(process::DIR, &mut reader.report) else {
-        return process::DIR.default_value();
-    };
-    if value.is_empty() || value.contains('\0') {
+fn check_dir(dir: &str) -> Result<(), Problem> {
+    if dir.is_empty() || dir.contains('\0') {
         let help = "write a path relative to this file, such as \".\" or \"../billing\"";
-        reader.report.error(span, Problem::with_help("`dir` is not a path", help));
+        return Err(Problem::with_help("`dir` is not a path", help));
     }
-    value
-}
-
-pub(crate) fn restart(reader: &mut Reader, table: &mut Table<'_>) -> Duration {
-    let Some(Entry { item, .. }) = table.entry(process::RESTART) else { return Program::RESTART };
-    if item.text() == Some("never") {
-        let problem = Problem::with_help("a program is always restarted", "write a delay that is longer than the run");
-        reader.report.error(item.span, problem);
-        return Program::RESTART;
-    }
-    table.value(process::RESTART, &mut reader.report)
+    Ok(())
 }

@@ -9,14 +9,15 @@ use plan::tables::program::process;
 use plan::tables::server::keys;
 use plan::{Problem, Server, ServerInit, ServerPreset, ServerReady, limits};
 
-use self::queries::queries;
-use super::program::{check_text, check_variable, command, dependencies, endpoints, process, texts};
+use super::fields::ReadKey;
+use super::program::{check_env, check_text, command, dependencies, process};
 use super::reader::Reader;
 use crate::names::rules::{check_name, check_selectable};
-use crate::syntax::document::{Entry, Item, Node};
+use crate::syntax::document::{Item, Node};
 use crate::syntax::overrides;
 use crate::table::Table;
-use crate::table::values::{Spanned, one_of};
+use crate::table::report::Report;
+use crate::table::values::{Read, Spanned, one_of};
 
 /// The keys that have a meaning only with `preset`.
 const PRESET_KEYS: [&str; 5] =
@@ -33,13 +34,13 @@ pub(crate) fn servers(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) 
     let tables = root.limited_tables("server", "servers", limits::SERVERS, &mut reader.report);
     let mut servers: Vec<Server> = Vec::new();
     for mut table in tables {
-        let name = table.required_spanned(keys::NAME, &mut reader.report).map(|Spanned { value, span }| {
+        let server = server(reader, &mut table, is_plan);
+        if let Some(Spanned { value, span }) = table.given(keys::NAME, &server.name) {
             let result = check_host_name(reader, &value, &servers);
             reader.report.check(span, result);
             reader.record_location(format!("server.{value}"), span);
-            value
-        });
-        servers.push(server(reader, &mut table, name.unwrap_or_default(), is_plan));
+        }
+        servers.push(server);
         table.finish(&mut reader.report);
     }
     dependencies::check(reader, &servers);
@@ -66,18 +67,19 @@ fn check_host_name(reader: &Reader, name: &str, earlier: &[Server]) -> Result<()
     }
 }
 
-fn server(reader: &mut Reader, table: &mut Table<'_>, name: String, is_plan: bool) -> Server {
-    let preset = preset(reader, table);
-    let port = table.optional(process::PORT, &mut reader.report);
+fn server(reader: &mut Reader, table: &mut Table<'_>, is_plan: bool) -> Server {
+    // The valid settings depend on the preset.
+    table.take(keys::SETTINGS);
+    let mut server: Server = reader.section(table);
+    check_preset(reader, table);
     if table.is_program() && !table.has(process::PORT) && !table.has(keys::PRESET) {
         let problem =
             Problem::with_help("`port` is missing in [[server]]", "write the port on which the server listens");
         reader.report.error(table.span, problem);
     }
-    let port = port.or(preset.map(ServerPreset::port)).unwrap_or_default();
-    let mut server = Server::new(process(reader, table, name, "server"), preset, port);
-    server.aliases = endpoints::aliases(reader, table, process::ALIASES, &server.name);
-    server.ready = table.entry(keys::READY).and_then(|entry| reader.report.check(entry.item.span, ready(&entry.item)));
+    server.program = process(reader, table, server.name.clone(), "server");
+    server.port = server.program.port.take().or(server.preset.map(ServerPreset::port)).unwrap_or_default();
+    server.aliases = std::mem::take(&mut server.program.aliases);
     for (key, other) in
         [(keys::PATH.name(), container::keys::IMAGE.name()), (process::HEALTH.name(), keys::READY.name())]
     {
@@ -88,47 +90,54 @@ fn server(reader: &mut Reader, table: &mut Table<'_>, name: String, is_plan: boo
             );
         }
     }
-    server.path = text(reader, table, keys::PATH);
+    let path = server.path.as_deref().unwrap_or_default();
+    server.path = text(reader, table, keys::PATH.name(), path);
     // A stored plan that names a data folder must still open, and changes only a copy of it.
-    server.settings = settings(reader, table, preset.filter(|_| !is_plan && server.program.container.is_none()));
+    server.settings = settings(reader, table, server.preset.filter(|_| !is_plan && server.program.container.is_none()));
     account(reader, table, &mut server);
-    server.init = init(reader, table);
-    server.queries = queries(reader, table, keys::QUERIES, preset);
-    server.checks = queries(reader, table, keys::CHECKS, preset);
-    table.fields(&mut server, &mut reader.report);
     server
 }
 
-fn preset(reader: &mut Reader, table: &mut Table<'_>) -> Option<ServerPreset> {
-    let Some(Entry { item, .. }) = table.entry(keys::PRESET) else {
-        if !table.is_program() {
-            let help = "write a `preset` such as \"postgres\", or the `command` or `image` of any server";
-            reader.report.error(table.span, Problem::with_help("a server needs `preset` or `command`", help));
-            return None;
+/// Checks that the server has a preset or a command, and only the keys of that.
+fn check_preset(reader: &mut Reader, table: &Table<'_>) {
+    if table.has(keys::PRESET) {
+        if table.has(process::COMMAND) && !table.has(container::keys::IMAGE) {
+            let help = "remove one; `path` selects the installation of a preset, and `settings` configures it";
+            let problem = Problem::with_help("`preset` and `command` exclude each other", help);
+            reader.report.error(table.key_span(process::COMMAND), problem);
         }
+    } else if table.is_program() {
         for key in PRESET_KEYS.into_iter().filter(|key| table.has(*key)) {
             let help = "a server with a `command` gets its configuration from its arguments or from `env`";
             reader.report.error(table.key_span(key), Problem::with_help(format!("`{key}` requires `preset`"), help));
         }
-        return None;
-    };
-    if table.has(process::COMMAND) && !table.has(container::keys::IMAGE) {
-        let help = "remove one; `path` selects the installation of a preset, and `settings` configures it";
-        reader.report.error(
-            table.key_span(process::COMMAND),
-            Problem::with_help("`preset` and `command` exclude each other", help),
-        );
+    } else {
+        let help = "write a `preset` such as \"postgres\", or the `command` or `image` of any server";
+        reader.report.error(table.span, Problem::with_help("a server needs `preset` or `command`", help));
     }
-    let synonym = match item.text() {
-        Some("postgresql") => "postgres",
-        Some("mariadb") => "mysql",
-        Some("valkey") => "redis",
-        Some("mongo") => "mongodb",
-        Some("elastic") => "elasticsearch",
-        _ => return one_of(item, "preset", ServerPreset::ALL, &mut reader.report),
-    };
-    let message = format!("unknown preset `{}`", item.text().unwrap_or_default());
-    reader.report.check(item.span, Err(Problem::with_help(message, format!("write \"{synonym}\", which runs it"))))
+}
+
+impl Read for ServerPreset {
+    const EXPECTED: &'static str = "a preset such as \"postgres\"";
+    fn read(item: &Item, report: &mut Report) -> Option<Self> {
+        let synonym = match item.text() {
+            Some("postgresql") => "postgres",
+            Some("mariadb") => "mysql",
+            Some("valkey") => "redis",
+            Some("mongo") => "mongodb",
+            Some("elastic") => "elasticsearch",
+            _ => return one_of(item, "preset", ServerPreset::ALL, report),
+        };
+        let message = format!("unknown preset `{}`", item.text().unwrap_or_default());
+        report.check(item.span, Err(Problem::with_help(message, format!("write \"{synonym}\", which runs it"))))
+    }
+}
+
+impl Read for ServerReady {
+    const EXPECTED: &'static str = "a port or a regular expression";
+    fn read(item: &Item, report: &mut Report) -> Option<Self> {
+        report.check(item.span, ready(item))
+    }
 }
 
 fn ready(item: &Item) -> Result<ServerReady, Problem> {
@@ -146,11 +155,10 @@ fn ready(item: &Item) -> Result<ServerReady, Problem> {
     }
 }
 
-/// A text on one line. An empty one is the same as none.
-fn text(reader: &mut Reader, table: &mut Table<'_>, key: &TypedKey<String>) -> Option<String> {
-    let Spanned { value, span } = table.spanned(key, &mut reader.report)?;
-    reader.report.check(span, check_line(key.name(), &value));
-    Some(value).filter(|value| !value.is_empty())
+/// Checks a text on one line. An empty one is the same as none.
+fn text(reader: &mut Reader, table: &Table<'_>, key: &'static str, value: &str) -> Option<String> {
+    table.check(key, check_line(key, value), &mut reader.report);
+    if value.is_empty() { None } else { Some(value.to_owned()) }
 }
 
 pub(super) fn check_line(key: &str, text: &str) -> Result<(), Problem> {
@@ -163,8 +171,11 @@ pub(super) fn check_line(key: &str, text: &str) -> Result<(), Problem> {
     }
 }
 
-fn account(reader: &mut Reader, table: &mut Table<'_>, server: &mut Server) {
-    let [user, password, database] = [keys::USER, keys::PASSWORD, keys::DATABASE].map(|key| text(reader, table, key));
+/// Checks `user`, `password` and `database`, and gives them the defaults of the preset or the image.
+fn account(reader: &mut Reader, table: &Table<'_>, server: &mut Server) {
+    let [user, password, database] =
+        [(keys::USER, &server.user), (keys::PASSWORD, &server.password), (keys::DATABASE, &server.database)]
+            .map(|(key, value)| text(reader, table, key.name(), value));
     let Some(preset) = server.preset else { return };
     if preset.is_search_engine() {
         // A plan names the default database.
@@ -248,14 +259,19 @@ fn settings(reader: &mut Reader, table: &mut Table<'_>, preset: Option<ServerPre
     overrides::flatten(settings.all()).into_iter().filter_map(read).collect()
 }
 
-fn init(reader: &mut Reader, table: &mut Table<'_>) -> Option<ServerInit> {
-    let Entry { item, .. } = table.entry(keys::INIT)?;
+impl ReadKey for Option<ServerInit> {
+    fn read_key(reader: &mut Reader, table: &mut Table<'_>, _: &TypedKey<Self>, item: &Item) -> Option<Self> {
+        Some(init(reader, table, item))
+    }
+}
+
+fn init(reader: &mut Reader, table: &Table<'_>, item: &Item) -> Option<ServerInit> {
     let help = "write a list of files, such as [\"schema.sql\"], or { command = [\"alembic\", \"upgrade\", \"head\"] }";
     let problem = match &item.node {
         Node::Table(_) => return init_command(reader, item),
         Node::Array(files) if files.is_empty() => return None,
         Node::Array(_) if table.has(keys::PRESET) => {
-            let files = table.optional::<Vec<Spanned<String>>>(keys::INIT.name(), &mut reader.report)?;
+            let files = Vec::<Spanned<String>>::read(item, &mut reader.report)?;
             for Spanned { value, span } in &files {
                 let result = if value.is_empty() { Err(Problem::new("the path is empty")) } else { check_text(value) };
                 reader.report.check(*span, result);
@@ -277,7 +293,8 @@ fn init_command(reader: &mut Reader, item: &Item) -> Option<ServerInit> {
         Some(entry) => command(reader, &entry.item),
         None => reader.report.check(table.span, Err(Problem::new("`command` is missing in `init`"))),
     };
-    let env = texts(reader, &mut table, "env", check_variable);
+    let env = table.value(process::ENV, &mut reader.report);
+    check_env(reader, &mut table);
     table.finish(&mut reader.report);
     Some(ServerInit::Command { command: words?, env })
 }

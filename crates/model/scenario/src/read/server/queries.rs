@@ -2,46 +2,47 @@
 
 use indexmap::IndexMap;
 use plan::diagnostic::unknown;
-use plan::keys::{Custom, TypedKey};
+use plan::keys::TypedKey;
 use plan::tables::server::keys;
 use plan::{Problem, Query, ServerPreset, limits};
 
 use super::{check_database, check_line};
 use crate::names::rules::check_name;
+use crate::read::fields::ReadKey;
 use crate::read::program::{check_text, command};
 use crate::read::reader::Reader;
 use crate::syntax::document::{Entry, Item, Node};
 use crate::table::Table;
 
-/// Reads the table of queries under `key`, and declares their names as facts or as checks.
-pub(super) fn queries(
-    reader: &mut Reader,
-    table: &mut Table<'_>,
-    key: &TypedKey<Custom>,
-    preset: Option<ServerPreset>,
-) -> IndexMap<String, Query> {
-    let has_preset = table.has(keys::PRESET);
-    let Some(Entry { item, .. }) = table.entry(key) else { return IndexMap::new() };
-    let Some(entries) = item.entries() else {
-        let message = format!("`{key}` must be a table, not {}", item.type_name());
-        reader
-            .report
-            .error(item.span, Problem::with_help(message, format!("write {key} = {{ NAME = \"select ...\" }}")));
-        return IndexMap::new();
-    };
-    if entries.len() > limits::FACTS {
-        reader.report.error(item.span, Problem::new(format!("a server can have at most {} `{key}`", limits::FACTS)));
-    }
-    let read = |Entry { key: name, span, item }: &Entry| {
-        reader.report.check(*span, check_name(name));
-        if key.name() == keys::QUERIES.name() {
-            reader.names.facts.insert(name.clone());
-        } else if !reader.names.checks.insert(name.clone()) {
-            reader.report.error(*span, Problem::new(format!("another server has a check `{name}` too")));
+/// Also declares the names of the queries as facts or as checks.
+impl ReadKey for IndexMap<String, Query> {
+    fn read_key(reader: &mut Reader, table: &mut Table<'_>, key: &TypedKey<Self>, item: &Item) -> Option<Self> {
+        let has_preset = table.has(keys::PRESET);
+        let preset = ServerPreset::ALL.iter().find(|(name, _)| table.text(keys::PRESET) == Some(name));
+        let preset = preset.map(|(_, preset)| *preset);
+        let Some(entries) = item.entries() else {
+            let message = format!("`{key}` must be a table, not {}", item.type_name());
+            reader
+                .report
+                .error(item.span, Problem::with_help(message, format!("write {key} = {{ NAME = \"select ...\" }}")));
+            return None;
+        };
+        if entries.len() > limits::FACTS {
+            reader
+                .report
+                .error(item.span, Problem::new(format!("a server can have at most {} `{key}`", limits::FACTS)));
         }
-        Some((name.clone(), query(reader, item, has_preset, preset)?))
-    };
-    entries.iter().take(limits::FACTS).filter_map(read).collect()
+        let read = |Entry { key: name, span, item }: &Entry| {
+            reader.report.check(*span, check_name(name));
+            if key.name() == keys::QUERIES.name() {
+                reader.names.facts.insert(name.clone());
+            } else if !reader.names.checks.insert(name.clone()) {
+                reader.report.error(*span, Problem::new(format!("another server has a check `{name}` too")));
+            }
+            Some((name.clone(), query(reader, item, has_preset, preset)?))
+        };
+        Some(entries.iter().take(limits::FACTS).filter_map(read).collect())
+    }
 }
 
 /// With `has_preset` and without `preset`, the server's preset is invalid and has been reported.

@@ -62,7 +62,7 @@ impl Generator for FaultGenerator<'_> {
         if spares_store && takes_machine_down(&kind) && *kind.selectors().0 == group(STORE) {
             return None;
         }
-        Some(Fault { id: self.id.clone(), trigger, step: None, kind, optional: true, max_down })
+        Some(Fault { id: self.id.clone(), trigger, step: None, kind, upgrade_to: None, optional: true, max_down })
     }
 
     fn machine(&mut self, plan: &Plan) -> Selector {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use plan::activemq::STORE;
 use plan::random::Stream;
-use plan::{Chaos, FaultType, Machines, Plan, Problem, Selector, System};
+use plan::{Chaos, FaultType, Plan, Problem, Selector, System};
 
 use super::chaos::{FaultGenerator, draw_core};
 use super::{apis, equivalents, faults, program_template, read, swarm, template, warnings};
@@ -75,7 +75,7 @@ impl Reading for ActiveMqDialect {
         crate::read::original::settings::refuse_controlled(controlled, name)
     }
 
-    fn check_core(&self, reader: &mut Reader, span: Span, _: &Machines, machines: &[String]) {
+    fn check_core(&self, reader: &mut Reader, span: Span, machines: &[String]) {
         read::check_core(reader, span, machines);
     }
 

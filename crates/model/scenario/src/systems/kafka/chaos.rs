@@ -49,7 +49,7 @@ pub(crate) struct FaultGenerator<'a> {
 /// The clients that use transactions version 2. With version 1 a late request may affect the next transaction
 /// (scenarios/hazards/late-end-of-transaction.toml).
 fn transactional_clients(plan: &Plan) -> Vec<&str> {
-    if plan.machines().controllers == 0 || !plan.machines().is_at_least(4, 0) {
+    if plan.quorum().controllers == 0 || !plan.machines().is_at_least(4, 0) {
         return Vec::new();
     }
     let producers = plan.producers.iter().filter(|producer| producer.transactions.is_some());
@@ -67,7 +67,7 @@ const MAX_POSTPONEMENT: Duration = Duration::from_secs(15);
 fn replacement_downtime(plan: &Plan, trigger: &Trigger, drawn: Duration) -> Option<Duration> {
     let Trigger::At(at) = trigger else { return None };
     let timeout =
-        if plan.machines().controllers > 0 { "broker.session.timeout.ms" } else { "zookeeper.session.timeout.ms" };
+        if plan.quorum().controllers > 0 { "broker.session.timeout.ms" } else { "zookeeper.session.timeout.ms" };
     let session = |id| plan.machines().broker_config(id).duration(timeout);
     let longest = (1..=plan.machines().brokers).map(session).max()?;
     // A new ensemble leader restarts each session's timeout, and the controller needs time to react.
@@ -124,7 +124,7 @@ impl Generator for FaultGenerator<'_> {
             kind => kind,
         };
         let max_down = self.max_down(&kind);
-        Some(Fault { id: self.id.clone(), trigger, step: None, kind, optional: true, max_down })
+        Some(Fault { id: self.id.clone(), trigger, step: None, kind, upgrade_to: None, optional: true, max_down })
     }
 
     /// Draws a broker or, less often, a metadata node.
@@ -135,8 +135,8 @@ impl Generator for FaultGenerator<'_> {
     fn link_sides(&mut self, plan: &Plan) -> (Selector, Selector) {
         match self.stream.below(10) {
             0..3 => (self.broker(plan), other("brokers")),
-            3..5 => (self.broker(plan), Selector::Group(plan.machines().metadata_nodes().group.into())),
-            5 => (self.metadata_node(plan), other(plan.machines().metadata_nodes().group)),
+            3..5 => (self.broker(plan), Selector::Group(plan.quorum().nodes().group.into())),
+            5 => (self.metadata_node(plan), other(plan.quorum().nodes().group)),
             6 if !plan.topics().is_empty() => self.follower_and_leader(plan),
             7 if plan.clients().next().is_some() => (self.broker(plan), Selector::Group("clients".into())),
             8 if plan.clients().next().is_some() => {
@@ -150,7 +150,7 @@ impl Generator for FaultGenerator<'_> {
         if let Some(peers) = outer_peers(plan, role, stream) {
             return peers;
         }
-        let metadata_nodes = plan.machines().metadata_nodes();
+        let metadata_nodes = plan.quorum().nodes();
         match role {
             Role::MetadataNode if metadata_nodes.count == 1 || stream.one_in(3) => all_or_one("brokers", stream),
             Role::MetadataNode => all_or_one(metadata_nodes.group, stream),
@@ -200,7 +200,7 @@ impl<'a> FaultGenerator<'a> {
             trigger_partition: None,
             data_loss_broker,
             correlated,
-            keeps_controller: destroys_data && !chaos.unrestricted && plan.machines().controllers == 0,
+            keeps_controller: destroys_data && !chaos.unrestricted && plan.quorum().controllers == 0,
         }
     }
 
@@ -265,10 +265,10 @@ impl<'a> FaultGenerator<'a> {
 
     fn metadata_node(&mut self, plan: &Plan) -> Selector {
         match self.stream.below(3) {
-            0 if plan.machines().controllers > 0 => Selector::QuorumLeader,
+            0 if plan.quorum().controllers > 0 => Selector::QuorumLeader,
             0 => Selector::ZkLeader,
             _ => {
-                let metadata_nodes = plan.machines().metadata_nodes();
+                let metadata_nodes = plan.quorum().nodes();
                 Selector::Node(format!(
                     "{}-{}",
                     metadata_nodes.stem,
@@ -280,7 +280,7 @@ impl<'a> FaultGenerator<'a> {
 
     /// Draws all brokers or all metadata nodes, as if they shared a power supply.
     fn whole_group(&mut self, plan: &Plan) -> Selector {
-        Selector::Group(if self.stream.one_in(3) { plan.machines().metadata_nodes().group } else { "brokers" }.into())
+        Selector::Group(if self.stream.one_in(3) { plan.quorum().nodes().group } else { "brokers" }.into())
     }
 
     /// Draws a follower and its leader, to affect one replication link while the others keep working.
@@ -317,14 +317,14 @@ impl<'a> FaultGenerator<'a> {
             FaultType::Isolate => {
                 let node = self.machine(plan);
                 let except = match self.stream.below(6) {
-                    0 => Some(Selector::Group(plan.machines().metadata_nodes().group.into())),
+                    0 => Some(Selector::Group(plan.quorum().nodes().group.into())),
                     1 if plan.clients().next().is_some() => Some(self.stream.client(plan)),
                     _ => None,
                 };
                 FaultKind::Isolate { node, except, lasts }
             }
             FaultType::Swizzle => {
-                let group = if self.stream.one_in(4) { plan.machines().metadata_nodes().group } else { "brokers" };
+                let group = if self.stream.one_in(4) { plan.quorum().nodes().group } else { "brokers" };
                 FaultKind::Swizzle { nodes: Selector::Group(group.into()), gap: self.stream.duration(50, 3_000), lasts }
             }
             FaultType::BitRot => {

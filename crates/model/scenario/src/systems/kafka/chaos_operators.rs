@@ -53,6 +53,7 @@ pub(super) fn draw(
             trigger: trigger_after(offset_ms),
             step: None,
             kind,
+            upgrade_to: None,
             optional: true,
             max_down: None,
         };

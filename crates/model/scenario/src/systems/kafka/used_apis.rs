@@ -89,7 +89,7 @@ fn add_kraft(plan: &Plan, apis: &mut Vec<UsedApi>) {
         .add(&["CreatePartitions"], Cause::Fault(FaultType::AddPartitions))
         .add(&["DeleteTopics", "CreateTopics"], Cause::Fault(FaultType::DeleteTopic))
         .add(&["ElectLeaders"], Cause::Fault(FaultType::ElectPreferred));
-    if plan.machines().controllers > 1 {
+    if plan.quorum().controllers > 1 {
         route(apis, "controllers", "controllers")
             .add(&["Fetch"], Traffic)
             .add(&["Vote", "BeginQuorumEpoch"], QUORUM_FAILOVER)

@@ -58,7 +58,7 @@ impl Generator for FaultGenerator<'_> {
             _ => takes_machine_down(&kind).then_some("brokers"),
         };
         let max_down = group.and_then(|group| self.chaos.max_down.get(group).copied());
-        Some(Fault { id: self.id.clone(), trigger, step: None, kind, optional: true, max_down })
+        Some(Fault { id: self.id.clone(), trigger, step: None, kind, upgrade_to: None, optional: true, max_down })
     }
 
     fn machine(&mut self, plan: &Plan) -> Selector {

@@ -79,7 +79,7 @@ impl System for KafkaSystem {
     }
 
     fn preserve_on_new_disk(&self, plan: &Plan, path: &Path) -> io::Result<bool> {
-        preserve_on_new_disk(path, plan.machines().controllers > 0)
+        preserve_on_new_disk(path, plan.quorum().controllers > 0)
     }
 
     fn start_observer(&self, world: &RealWorld, machines: &Arc<Machines>, RealPlan { plan, .. }: &RealPlan) {

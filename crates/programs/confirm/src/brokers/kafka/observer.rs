@@ -22,7 +22,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Starts the tasks, which poll until the run ends.
 pub fn start(world: &RealWorld, machines: &Arc<Machines>, plan: &Plan) {
-    let is_kraft = plan.machines().controllers > 0;
+    let is_kraft = plan.quorum().controllers > 0;
     let poller = Rc::new(Poller { world: world.clone(), machines: machines.clone(), observer: Observer::new(plan) });
     for id in 1..=plan.machines().brokers as i32 {
         let poller = poller.clone();
@@ -34,7 +34,7 @@ pub fn start(world: &RealWorld, machines: &Arc<Machines>, plan: &Plan) {
             }
         });
     }
-    for node in plan.group(plan.machines().metadata_nodes().group).unwrap_or_default() {
+    for node in plan.group(plan.quorum().nodes().group).unwrap_or_default() {
         let (poller, node) = (poller.clone(), Name::new(&node));
         world.spawn(async move {
             loop {

@@ -38,7 +38,7 @@ pub fn start(
     let plan = &real.plan;
     let names = |roles: &[Role]| roles.iter().map(|role| role.name()).collect::<Vec<_>>();
     let roles = Role::all(plan);
-    let (all, is_kraft) = (names(&roles), plan.machines().controllers > 0);
+    let (all, is_kraft) = (names(&roles), plan.quorum().controllers > 0);
     let network = Network::new(&all)?;
     let launcher = Arc::new(Launcher::new(kafka.clone(), plan, data, &network.hosts())?);
     let machines = Machines::new(launcher.clone(), data, real.fsync_shim.clone(), &network);

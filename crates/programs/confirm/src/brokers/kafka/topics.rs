@@ -1,7 +1,7 @@
 //! Reads from the simulated run what the real run needs to know about topics: replica assignments, internal topics and compaction.
 
 use plan::keys::Section;
-use plan::{Config, OFFSETS_TOPIC, Plan, SHARE_STATE_TOPIC, Scope, TRANSACTIONS_TOPIC, Topic};
+use plan::{OFFSETS_TOPIC, Plan, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC, Topic};
 use sorted::{Map, Set};
 use trace::{Event, EventKind, Name};
 
@@ -67,17 +67,14 @@ pub fn internal_topics(plan: &Plan, events: &[Event]) -> Vec<InternalTopic> {
 pub fn declare_internal_topics(plan: &mut Plan, events: &[Event]) {
     for InternalTopic { name, assignment, configs } in internal_topics(plan, events) {
         let (partitions, replication) = (assignment.len() as u32, assignment[0].len() as u32);
-        let config = Config::new(Scope::Topic);
         plan.topics_mut().expect("the plan is for Kafka").push(Topic {
             name: name.to_owned(),
             partitions,
             replication,
             assignment: Some(assignment),
-            config,
+            original_config: configs.into_iter().map(|(name, value)| (name.to_owned(), value)).collect(),
             ..Topic::blank()
         });
-        let configs = configs.into_iter().map(|(name, value)| (name.to_owned(), value));
-        plan.original.topic_configs.insert(name.to_owned(), configs.collect());
     }
 }
 

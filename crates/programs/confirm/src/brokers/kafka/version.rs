@@ -22,7 +22,7 @@ const OLDEST_WITH_MODELLED_SHARE_GROUPS: (u32, u32) = (4, 3);
 pub fn check_mode(plan: &Plan, kafka: &Kafka) -> Result<(), ConfirmError> {
     Err(ConfirmError::Mismatch(match missing_zookeeper_mode(plan, kafka) {
         Some((reason, help)) => format!("{reason}: {help}"),
-        None if plan.machines().controllers > 0 && kafka.major() < 4 => {
+        None if plan.quorum().controllers > 0 && kafka.major() < 4 => {
             format!("clusters with controllers are compared with Kafka 4, and this is {}", kafka.version)
         }
         None => return Ok(()),
@@ -33,7 +33,7 @@ pub fn check_mode(plan: &Plan, kafka: &Kafka) -> Result<(), ConfirmError> {
 pub fn note(plan: &Plan, kafka: &Kafka) -> Option<String> {
     let version =
         supported_version(plan, kafka, 1).filter(|version| parse_version(version) != parse_version(&kafka.version))?;
-    let pinned = if plan.machines().controllers == 0 { "protocol version" } else { "metadata version and features" };
+    let pinned = if plan.quorum().controllers == 0 { "protocol version" } else { "metadata version and features" };
     Some(format!("Kafka {} ran with the {pinned} of {version}, the plan's version", kafka.version))
 }
 

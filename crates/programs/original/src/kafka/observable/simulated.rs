@@ -75,7 +75,7 @@ pub fn unsupported_reason(plan: &Plan, condition: &Condition) -> Option<String> 
         ("reached", Target::Name(mark)) if mark == "rebalanced" => is_classic(),
         ("reached", Target::Name(mark)) => [super::MARKS, MARKS].as_flattened().contains(&mark.as_str()),
         (_, Target::Events(kind, _)) if kind == "unfencing" || kind == "topic-deletion" => {
-            plan.machines().controllers > 0
+            plan.quorum().controllers > 0
         }
         (_, Target::Events(kind, _)) => EVENTS.contains(&kind.as_str()),
         // The lag of a share group needs the state of each record, which only the memory of the partition's leader has.
@@ -91,7 +91,7 @@ pub fn unsupported_reason(plan: &Plan, condition: &Condition) -> Option<String> 
 /// Whether an oracle can judge this plan, or would have nothing to judge on the built-in brokers either.
 pub fn can_judge(plan: &Plan, oracle: &str) -> bool {
     let is_named = plan.expect.always.iter().chain(&plan.expect.violation).any(|slug| slug == oracle);
-    let is_kraft = plan.machines().controllers > 0;
+    let is_kraft = plan.quorum().controllers > 0;
     let topics = || plan.topics().iter().filter(|topic| !topic.is_internal()).flat_map(|topic| plan.versions(topic));
     let is_compacted = |topic: Topic| {
         topic.effective_config(plan.machines()).text("cleanup.policy").is_some_and(|policy| policy.contains("compact"))

@@ -43,7 +43,7 @@ impl Observer {
     pub fn new(plan: &Plan) -> Observer {
         Observer {
             groups: group_types(plan).into(),
-            observed: ObservedState::new(plan.machines().controllers > 0).into(),
+            observed: ObservedState::new(plan.quorum().controllers > 0).into(),
         }
     }
 

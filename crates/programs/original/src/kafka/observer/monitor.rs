@@ -35,7 +35,7 @@ impl Monitor {
     pub fn new(plan: &Plan) -> Monitor {
         Monitor {
             observer: Observer::new(plan),
-            decisions: Decisions::new(plan.machines().controllers > 0).into(),
+            decisions: Decisions::new(plan.quorum().controllers > 0).into(),
             nodes: Role::all(plan).into_iter().map(|role| Name::new(&role.name())).collect(),
             replicas: (1..=plan.machines().brokers as i32).map(|id| Replicas::new(id).into()).collect(),
             lines: RefCell::default(),

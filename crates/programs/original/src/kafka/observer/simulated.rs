@@ -35,8 +35,8 @@ impl Requests for LocalConnection {
 
 /// Observes one process for as long as it runs.
 pub async fn observe(monitor: Rc<Monitor>, probe: Probe, role: Role) {
-    let (host, cluster) = (probe.host.clone(), probe.run.plan.machines());
-    let is_controller = role.id() <= cluster.controllers && cluster.combined || matches!(role, Role::Controller(_));
+    let (host, quorum) = (probe.host.clone(), probe.run.plan.quorum());
+    let is_controller = role.id() <= quorum.controllers && quorum.combined || matches!(role, Role::Controller(_));
     let process = Rc::new(Process { monitor, probe });
     if is_controller {
         let process = process.clone();

@@ -54,11 +54,12 @@ impl Properties {
     fn cluster_conflicts(&self, scenario: &Scenario) -> Vec<Conflict> {
         let (plan, mut found) = (&scenario.draft, Vec::new());
         let cluster = plan.machines();
+        let quorum = plan.quorum();
         if let Some(topology) = self.topology
-            && let Some(message) = topology.difference(cluster.zookeepers, cluster.controllers, cluster.combined)
+            && let Some(message) = topology.difference(quorum.zookeepers, quorum.controllers, quorum.combined)
         {
             let (key, value) = (topology.key(), topology.value(cluster.brokers));
-            let help = match topology.is_kraft && !cluster.combined && value == cluster.controllers.to_string() {
+            let help = match topology.is_kraft && !quorum.combined && value == quorum.controllers.to_string() {
                 true => "a scenario has no combined mode with this number of brokers and voters".to_owned(),
                 false => format!("add --set cluster.{key}={value}, or write that in the scenario"),
             };

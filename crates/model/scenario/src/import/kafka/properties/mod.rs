@@ -2,7 +2,7 @@
 
 mod conflicts;
 mod ignored;
-mod original;
+pub(crate) mod original;
 mod other_formats;
 mod spring;
 mod topology;

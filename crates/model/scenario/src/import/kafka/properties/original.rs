@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use plan::Diagnostic;
 use plan::secrets::hide_secrets;
 use plan::settings::Scope;
 use plan::write::{inline_table, key, text};
-use plan::{Diagnostic, Original};
 
 use super::{Destination, Properties, unknown};
+use crate::api::scenario::Scenario;
 use crate::read::original::settings::{check_name, is_mistake};
 use crate::systems::kafka::dialect::KafkaDialect;
 use crate::systems::kafka::properties::format::Property;
@@ -18,11 +19,26 @@ const OF_OWN_CLUSTER: &str = "
     ssl.* sasl.* security.* listener.* config.providers* metric.reporters kafka.metrics.* confluent.*
     authorizer.class.name super.users principal.builder.class";
 
+/// The values of `original.config` and `original.topic_config`, to which each file adds its settings.
+#[derive(Debug, Default)]
+pub struct PassedSettings {
+    config: BTreeMap<String, String>,
+    topic_configs: BTreeMap<String, BTreeMap<String, String>>,
+}
+
+impl PassedSettings {
+    /// The settings that a scenario passes itself.
+    pub fn of(scenario: &Scenario) -> PassedSettings {
+        let plan = &scenario.draft;
+        PassedSettings { config: plan.original.config.clone(), topic_configs: plan.original_topic_configs() }
+    }
+}
+
 impl Properties {
     /// Moves the settings that are not simulated, and that the original can take, into `original`. Returns the override
     /// that gives a scenario this table, in the format of [`Options::set`](crate::Options::set). `None` if the file has no
     /// such setting.
-    pub fn pass_to(&self, destination: Destination<'_>, original: &mut Original) -> Option<String> {
+    pub fn pass_to(&self, destination: Destination<'_>, original: &mut PassedSettings) -> Option<String> {
         let passed = self.passed(destination.scope);
         let mut passed = passed.map(|(name, value)| (name.clone(), value.clone())).peekable();
         passed.peek()?;

@@ -1,6 +1,6 @@
 //! Infers the metadata nodes from a server.properties or a zoo.cfg.
 
-use plan::Machines;
+use plan::Quorum;
 
 use crate::systems::kafka::properties::format::Property;
 
@@ -84,8 +84,8 @@ impl Topology {
     pub(super) fn value(&self, brokers: u32) -> String {
         let count = self.count.unwrap_or(3);
         let is_combined =
-            self.combined == Some(true) && self.count.is_none_or(|_| count == Machines::controllers_among(brokers));
-        if is_combined { Machines::COMBINED.to_owned() } else { count.to_string() }
+            self.combined == Some(true) && self.count.is_none_or(|_| count == Quorum::controllers_among(brokers));
+        if is_combined { Quorum::COMBINED.to_owned() } else { count.to_string() }
     }
 
     fn describe(&self) -> String {

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use plan::input::Input;
+use plan::keys::TypedKey;
 use plan::tables::activemq::clients;
 use plan::tables::activemq::subscriptions::subscription_name;
 use plan::tables::failures::keys;
-use plan::tables::queue::connection;
 use plan::tables::queue::publisher::{self, activemq_destination};
 use plan::tables::queue::subscriber::{self, activemq_source};
 use plan::{
@@ -15,14 +15,14 @@ use plan::{
 };
 
 use crate::read::clients::{client, workload};
+use crate::read::fields::ReadKey;
 use crate::read::reader::Reader;
 use crate::read::{failures, input};
-use crate::systems::queue::read::clients::{
-    brokers, finish_consumer, finish_producer, queues, start_consumer, subscriber_fields,
-};
-use crate::systems::queue::read::{headers, require_destination, require_one_of};
+use crate::syntax::document::Item;
+use crate::systems::queue::read::clients::{check_brokers, finish_producer, start_consumer, subscriber_of};
+use crate::systems::queue::read::{check_headers, require_destination, require_one_of};
 use crate::table::Table;
-use crate::table::values::Spanned;
+use crate::table::values::{Read, Spanned};
 
 /// The properties of a message in AMQP 1.0 that a producer may set. `type` is the subject, which JMS calls `JMSType`.
 const PROPERTIES: [&str; 5] = ["content_type", "content_encoding", "type", "reply_to", "correlation_id"];
@@ -42,26 +42,17 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Producer {
     let mut producer = workload(reader, &mut table, client);
     input::properties(reader, &mut table, &mut producer.input, &PROPERTIES);
     input::message_type(reader, &mut table, &mut producer.input);
-    let fields: Publisher = table.section(&mut reader.report);
-    let resends = table.value(publisher::keys::RESENDS, &mut reader.report);
-    let publisher = Publisher {
-        exchange,
-        routing_key,
-        // The Java client sends non-persistent messages asynchronously.
-        confirms: fields.persistent || library != ActiveMqClient::Jms,
-        mandatory: false,
-        headers: properties(reader, &mut table, &mut producer.input),
-        expiration: table.optional(publisher::activemq::EXPIRATION, &mut reader.report),
-        brokers: brokers(reader, &mut table),
-        heartbeat: table.optional(connection::keys::HEARTBEAT, &mut reader.report),
-        ..fields
-    };
+    let mut publisher = Publisher { exchange, routing_key, mandatory: false, ..reader.section(&mut table) };
+    // The Java client sends non-persistent messages asynchronously.
+    publisher.confirms = publisher.persistent || library != ActiveMqClient::Jms;
+    check_properties(reader, &table, &publisher.headers, &mut producer.input);
+    check_brokers(reader, &table, &publisher.brokers);
     if publisher.expiration.is_some_and(|time| time.nanos() == 0) {
         let problem = Problem::with_help("a time to live of 0 means no expiry", "leave `expiration` out");
         reader.report.error(table.value_span(publisher::activemq::EXPIRATION), problem);
     }
     table.finish(&mut reader.report);
-    Producer { activemq_client: library, ..finish_producer(producer, publisher, resends) }
+    Producer { activemq_client: library, ..finish_producer(producer, publisher) }
 }
 
 /// Reads `client` and `transacted`.
@@ -101,11 +92,16 @@ fn destination(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> (S
     }
 }
 
-/// Reads `headers`, which become the application properties of each message.
-fn properties(reader: &mut Reader, table: &mut Table<'_>, input: &mut Option<Input>) -> BTreeMap<String, String> {
-    let (headers, span) =
-        (headers(reader, table, publisher::keys::HEADERS), table.value_span(publisher::keys::HEADERS));
-    for (name, value) in &headers {
+/// Checks `headers`, which become the application properties of each message.
+fn check_properties(
+    reader: &mut Reader,
+    table: &Table<'_>,
+    headers: &BTreeMap<String, String>,
+    input: &mut Option<Input>,
+) {
+    let span = table.value_span(publisher::keys::HEADERS);
+    reader.report.check(span, check_headers(headers));
+    for (name, value) in headers {
         crate::read::input::check_queue_header(reader, input, value, span);
         if name.starts_with("JMS") || name.starts_with("AMQ_") {
             let help = "choose a name that does not begin with `JMS` or `AMQ_`; \
@@ -113,11 +109,10 @@ fn properties(reader: &mut Reader, table: &mut Table<'_>, input: &mut Option<Inp
             reader.report.error(span, Problem::with_help(format!("the header `{name}` is reserved"), help));
         }
     }
-    headers
 }
 
 fn consumer(reader: &mut Reader, mut table: Table<'_>) -> Consumer {
-    let client = start_consumer(reader, &mut table);
+    let mut consumer = start_consumer(reader, &mut table);
     let library = client_library(reader, &mut table);
     if table.has(subscriber::source::QUEUES) || !table.is_program() {
         require_one_of(
@@ -127,34 +122,31 @@ fn consumer(reader: &mut Reader, mut table: Table<'_>) -> Consumer {
             "[[consumer]]",
         );
     }
-    let queues = table.entry(subscriber::source::QUEUES).map(|_| queues(reader, &mut table)).unwrap_or_default();
-    let receiver = Receiver {
-        topics: topics(reader, &mut table, &client.name),
-        durable: table.value(activemq_source::DURABLE, &mut reader.report),
-        selector: selector(reader, &mut table, &client.name),
-        redelivery: redelivery_policy(reader, &mut table),
-    };
-    let prefetch = table.optional(subscriber::activemq::PREFETCH, &mut reader.report);
-    let failures = failures::of_queues(reader, &mut table, &queues);
-    let subscriber = Subscriber {
-        prefetch: prefetch.unwrap_or(receiver.default_prefetch(library)),
-        ..subscriber_fields(reader, &mut table)
-    };
-    report_conflicts(reader, &table, library, &subscriber, &failures);
-    report_native_conflicts(reader, &table, library, &subscriber, &receiver);
-    Consumer {
-        topics: queues,
-        failures,
-        subscriber: Some(subscriber),
-        activemq_client: library,
-        receiver: Some(receiver),
-        ..finish_consumer(reader, table, client)
+    let mut receiver = Receiver { redelivery: redelivery_policy(reader, &mut table), ..reader.section(&mut table) };
+    receiver.topics = topics(reader, &table, &consumer.name, &receiver.topics);
+    if table.gives(activemq_source::SELECTOR) {
+        reader.record_location(
+            format!("consumer.{}.selector", consumer.name),
+            table.value_span(activemq_source::SELECTOR),
+        );
     }
+    let mut subscriber = subscriber_of(reader, &mut table);
+    if !table.gives(subscriber::activemq::PREFETCH) {
+        subscriber.prefetch = receiver.default_prefetch(library);
+    }
+    consumer.failures = failures::of_queues(reader, &mut table, &consumer.topics);
+    report_conflicts(reader, &table, library, &subscriber, &consumer.failures);
+    report_native_conflicts(reader, &table, library, &subscriber, &receiver);
+    table.finish(&mut reader.report);
+    Consumer { subscriber: Some(subscriber), activemq_client: library, receiver: Some(receiver), ..consumer }
 }
 
-/// Reads a consumer's topics, and declares the subscriptions of its nodes.
-fn topics(reader: &mut Reader, table: &mut Table<'_>, consumer: &str) -> Vec<String> {
-    let Some(given) = table.elements(activemq_source::TOPICS, &mut reader.report) else { return Vec::new() };
+/// Returns the valid ones of a consumer's topics, and declares the subscriptions of its nodes.
+fn topics(reader: &mut Reader, table: &Table<'_>, consumer: &str, listed: &[String]) -> Vec<String> {
+    if !table.gives(activemq_source::TOPICS) {
+        return Vec::new();
+    }
+    let given = table.given_elements(activemq_source::TOPICS, listed);
     if given.is_empty() {
         reader
             .report
@@ -180,11 +172,15 @@ fn topics(reader: &mut Reader, table: &mut Table<'_>, consumer: &str) -> Vec<Str
     topics
 }
 
-fn selector(reader: &mut Reader, table: &mut Table<'_>, consumer: &str) -> Option<MessageSelector> {
-    let Spanned { value: text, span } = table.spanned(activemq_source::SELECTOR, &mut reader.report)?;
-    reader.record_location(format!("consumer.{consumer}.selector"), span);
-    // In JMS, the empty selector admits every message.
-    (!text.trim().is_empty()).then(|| reader.report.check(span, MessageSelector::parse(&text)))?
+impl ReadKey for Option<MessageSelector> {
+    fn read_key(reader: &mut Reader, _: &mut Table<'_>, _: &TypedKey<Self>, item: &Item) -> Option<Self> {
+        let text = String::read(item, &mut reader.report)?;
+        // In JMS, the empty selector admits every message.
+        if text.trim().is_empty() {
+            return Some(None);
+        }
+        reader.report.check(item.span, MessageSelector::parse(&text)).map(Some)
+    }
 }
 
 fn redelivery_policy(reader: &mut Reader, table: &mut Table<'_>) -> RedeliveryPolicy {

@@ -3,12 +3,11 @@
 mod clients;
 
 use plan::diagnostic::unknown;
-use plan::keys::{Section, TypedKey};
 use plan::settings::activemq::BROKER_NAME_BYTES;
 use plan::tables::activemq::VERSION;
-use plan::tables::activemq::subscriptions::{shared_queue, topic};
+use plan::tables::activemq::subscriptions::shared_queue;
 use plan::tables::cluster;
-use plan::tables::queue::topology::queue;
+use plan::tables::queue::topology::{activemq_topic, queue};
 use plan::{Cluster, DEAD_LETTER_QUEUE, Exchange, ExchangeType, Machines, Problem, Queueing, STORE_NODE};
 
 use crate::names::rules::check_name;
@@ -30,17 +29,20 @@ pub(crate) fn deployment(reader: &mut Reader, root: &mut Table<'_>) -> Deploymen
     reader.report.check(span, check_broker_names(&machines));
     let mut queueing = Queueing { version: VERSION.into(), ..Queueing::default() };
     for mut table in tables(reader, root, "queue") {
-        if let Some(name) = destination(reader, &mut table, "queue", queue::NAME) {
-            let mut queue = shared_queue(name);
-            table.fields(&mut queue, &mut reader.report);
+        let mut queue = shared_queue(String::new());
+        reader.fields(&mut table, &mut queue);
+        if let Some(name) = table.given(queue::NAME, &queue.name) {
+            declare_destination(reader, "queue", name);
             queueing.queues.push(queue);
         }
         table.finish(&mut reader.report);
     }
     reader.names.queues.insert(DEAD_LETTER_QUEUE.into());
     for mut table in tables(reader, root, "topic") {
-        if let Some(name) = destination(reader, &mut table, "topic", topic::NAME) {
-            queueing.exchanges.push(Exchange { name, exchange_type: ExchangeType::Fanout, ..Exchange::blank() });
+        let topic = Exchange { exchange_type: ExchangeType::Fanout, ..reader.section(&mut table) };
+        if let Some(name) = table.given(activemq_topic::NAME, &topic.name) {
+            declare_destination(reader, "topic", name);
+            queueing.exchanges.push(topic);
         }
         table.finish(&mut reader.report);
     }
@@ -56,19 +58,17 @@ fn check_broker_names(cluster: &Machines) -> Result<(), Problem> {
     }
 }
 
-/// Reads and declares the name of a `[[queue]]` or a `[[topic]]`.
-fn destination(reader: &mut Reader, table: &mut Table<'_>, kind: &str, key: &TypedKey<String>) -> Option<String> {
-    let Spanned { value: name, span } = table.required_spanned(key, &mut reader.report)?;
+/// Declares the name of a `[[queue]]` or a `[[topic]]`.
+fn declare_destination(reader: &mut Reader, kind: &str, Spanned { value: name, span }: Spanned<String>) {
     let result = check_destination(reader, kind, &name);
     reader.report.check(span, result);
     reader.record_location(format!("{kind}.{name}"), span);
     if kind == "queue" {
-        reader.names.queues.insert(name.clone());
+        reader.names.queues.insert(name);
     } else if !reader.names.queues.contains(&name) {
         // Otherwise the name stays the queue's, so that its users get no errors of their own.
-        reader.names.topics.insert(name.clone(), 0);
+        reader.names.topics.insert(name, 0);
     }
-    Some(name)
 }
 
 fn check_destination(reader: &Reader, kind: &str, name: &str) -> Result<(), Problem> {

@@ -1,25 +1,22 @@
 //! Reads the `[[consumer]]` tables of a Kafka scenario.
 
 use plan::diagnostic::unknown;
-use plan::keys::Choice;
-use plan::settings::Scope;
 use plan::tables::consumer::{kafka, kafka_source};
 use plan::tables::failures::topics::RETRY_TOPICS;
 use plan::tables::kafka::client;
 use plan::tables::kafka::groups::has_consumer_protocol;
 use plan::tables::kafka::topic::is_internal;
-use plan::{ClientLibrary, Commit, CommitOffset, Config, Consumer, Duration, Problem, Reaction, Value, limits};
+use plan::{ClientLibrary, Commit, CommitOffset, Config, Consumer, Problem, Reaction, Value, limits};
 
 use super::client_config::{apply_version_defaults, group_conflicts, unknown_address};
 use super::groups::{membership, protocol_conflicts};
 use super::libraries::{apply_library, library};
 use super::pattern;
-use crate::read::clients::{Client, client, topics};
-use crate::read::config::{config, setting_span};
+use crate::read::clients::{Client, check_topics, client};
+use crate::read::config::setting_span;
 use crate::read::failures::{self, Source};
 use crate::read::reader::Reader;
 use crate::table::Table;
-use crate::table::values::{Spanned, one_of};
 
 const ACKNOWLEDGEMENT_MODE: &str = "share.acknowledgement.mode";
 
@@ -50,68 +47,42 @@ fn consumer(reader: &mut Reader, mut table: Table<'_>) -> Consumer {
         Some(_) => reader.names.members.insert(name.clone()),
         None => reader.names.readers.insert(name.clone()),
     };
-    let needs_topics = !reader.names.direct_targets.contains_key(&name) && !table.is_program();
-    let Subscription { topics, pattern, regex } = match needs_topics
-        || table.has(kafka_source::TOPICS)
-        || table.has(kafka_source::PATTERN)
-        || table.has(kafka_source::REGEX)
-    {
-        true => subscription(reader, &mut table, group.is_some()),
-        false => Subscription::default(),
-    };
-    let fields: Consumer = table.section(&mut reader.report);
-    let commit = commit(reader, &mut table, group.is_some());
+    let mut consumer = Consumer { name, count, program, group, is_share, ..reader.section(&mut table) };
+    complete_subscription(reader, &mut table, &mut consumer);
+    complete_commit(reader, &table, &mut consumer);
     let source = if is_share { Source::ShareGroup } else { Source::Topics };
-    let failures = failures::of_kafka(reader, &mut table, &name, source, &topics);
-    let reaction = failures.can_fail().then(|| failures.on_failure.clone());
-    let restart = match &program {
-        Some(program) => Some(program.restart),
-        None => restart(reader, &mut table, group.is_some(), reaction == Some(Reaction::Crash)),
-    };
-    let mut config = settings(reader, &mut table, &name, group.as_deref(), is_share);
+    consumer.failures = failures::of_kafka(reader, &mut table, &consumer.name, source, &consumer.topics);
+    let reaction = consumer.failures.can_fail().then(|| consumer.failures.on_failure.clone());
+    complete_restart(reader, &table, &mut consumer, reaction == Some(Reaction::Crash));
+    complete_settings(reader, &mut table, &mut consumer);
     let is_settled = matches!(reaction, Some(Reaction::Requeue | Reaction::Reject));
-    if is_share && (is_settled || fields.renew_every.is_some()) {
-        require_explicit_mode(reader, &table, &mut config);
+    if is_share && (is_settled || consumer.renew_every.is_some()) {
+        require_explicit_mode(reader, &table, &mut consumer.config);
     }
-    let consumer = Consumer {
-        name,
-        count,
-        program,
-        group,
-        is_share,
-        topics,
-        pattern,
-        regex,
-        failures,
-        commit,
-        restart,
-        config,
-        ..fields
-    };
     report_conflicts(reader, &table, &consumer);
     table.finish(&mut reader.report);
     consumer
 }
 
-fn settings(reader: &mut Reader, table: &mut Table<'_>, name: &str, group: Option<&str>, is_share: bool) -> Config {
-    let mut config = config(table, kafka::CONFIG, Scope::Consumer, &mut reader.report);
+/// Adds the defaults of the library and of the cluster's version to the settings, and checks them.
+fn complete_settings(reader: &mut Reader, table: &mut Table<'_>, consumer: &mut Consumer) {
+    let Consumer { name, group, is_share, config, .. } = consumer;
     let mut library = library(reader, table);
-    if is_share && matches!(library, ClientLibrary::Java3 | ClientLibrary::Librdkafka) {
+    if *is_share && matches!(library, ClientLibrary::Java3 | ClientLibrary::Librdkafka) {
         let problem = Problem::with_help("only Java's share consumer is simulated", "write client = \"java-4\"");
         reader.report.error(table.value_span(client::keys::CLIENT), problem);
         library = ClientLibrary::Java4;
     }
-    apply_library(library, &mut config, false);
-    apply_version_defaults(reader, &mut config);
-    reader.record_config_locations(&format!("consumer.{name}"), table, kafka::CONFIG, &config);
-    for (setting, problem) in group_conflicts(&config, group.is_some())
+    apply_library(library, config, false);
+    apply_version_defaults(reader, config);
+    reader.record_config_locations(&format!("consumer.{name}"), table, kafka::CONFIG, config);
+    for (setting, problem) in group_conflicts(config, group.is_some())
         .into_iter()
-        .chain(protocol_conflicts(reader, &config, group))
-        .chain(unknown_address(reader, &config))
+        .chain(protocol_conflicts(reader, config, group.as_deref()))
+        .chain(unknown_address(reader, config))
     {
         reader.report.error(setting_span(table, kafka::CONFIG, setting), problem);
     }
-    config
 }
 
 /// Only explicit acknowledgement can release, reject or renew a record.
@@ -178,46 +149,40 @@ fn report_conflicts(reader: &mut Reader, table: &Table<'_>, consumer: &Consumer)
     }
 }
 
-/// A consumer's topics, and the pattern or regular expression that selects them.
-#[derive(Default)]
-struct Subscription {
-    topics: Vec<String>,
-    pattern: Option<String>,
-    regex: Option<String>,
-}
-
-fn subscription(reader: &mut Reader, table: &mut Table<'_>, in_group: bool) -> Subscription {
-    let [pattern, regex] =
-        [kafka_source::PATTERN, kafka_source::REGEX].map(|key| table.spanned(key, &mut reader.report));
-    let (key, Spanned { value: text, span }) = match (pattern, regex) {
+/// Checks the consumer's topics, or finds those that its pattern or regular expression selects.
+fn complete_subscription(reader: &mut Reader, table: &mut Table<'_>, consumer: &mut Consumer) {
+    let (key, text) = match (&consumer.pattern, &consumer.regex) {
         (Some(pattern), _) => (kafka_source::PATTERN.name(), pattern),
         (None, Some(regex)) => (kafka_source::REGEX.name(), regex),
         (None, None) => {
-            return Subscription { topics: topics(reader, table, kafka_source::TOPICS), ..Subscription::default() };
+            if !reader.names.direct_targets.contains_key(&consumer.name) && !table.is_program() {
+                table.require_key(kafka_source::TOPICS, &mut reader.report);
+            }
+            return check_topics(reader, table, kafka_source::TOPICS, &consumer.topics);
         }
     };
+    let span = table.value_span(key);
     for other in [kafka_source::TOPICS.name(), kafka_source::REGEX.name()] {
-        if other != key && table.entry(other).is_some() {
+        if other != key && table.has(other) {
             let problem = Problem::new(format!("`{key}` and `{other}` are mutually exclusive"));
             reader.report.error(table.key_span(other), problem);
         }
     }
-    if !in_group {
+    if consumer.group.is_none() {
         let problem =
             Problem::with_help("only a consumer with a `group` can subscribe by pattern", "list its `topics`");
         reader.report.error(span, problem);
     }
     let declared = reader.names.topics.keys();
     if key == kafka_source::REGEX.name() {
-        let topics = reader.report.check(span, matching_topics(&text, declared)).unwrap_or_default();
-        return Subscription { topics, pattern: None, regex: Some(text) };
+        consumer.topics = reader.report.check(span, matching_topics(text, declared)).unwrap_or_default();
+        return;
     }
-    let topics: Vec<String> = declared.filter(|topic| pattern::matches(&text, topic)).cloned().collect();
-    if topics.is_empty() {
+    consumer.topics = declared.filter(|topic| pattern::matches(text, topic)).cloned().collect();
+    if consumer.topics.is_empty() {
         let help = "in a pattern `.*` matches any text, and everything else is literal";
         reader.report.error(span, Problem::with_help(format!("no topic matches `{text}`"), help));
     }
-    Subscription { topics, pattern: Some(text), regex: None }
 }
 
 /// The topics whose whole name matches a regular expression.
@@ -238,31 +203,29 @@ fn matching_topics<'a>(regex: &str, topics: impl Iterator<Item = &'a String>) ->
     }
 }
 
-fn commit(reader: &mut Reader, table: &mut Table<'_>, in_group: bool) -> Commit {
-    let entry = table.entry(kafka::COMMIT);
-    let given = entry.and_then(|entry| one_of(&entry.item, "commit mode", &Commit::choices(), &mut reader.report));
-    let Some(commit) = given else {
-        return if in_group { Commit::AfterProcessing } else { Commit::None };
-    };
-    if commit != Commit::None && !in_group {
+/// Checks `commit`, whose default depends on the group.
+fn complete_commit(reader: &mut Reader, table: &Table<'_>, consumer: &mut Consumer) {
+    let in_group = consumer.group.is_some();
+    if !table.gives(kafka::COMMIT) {
+        consumer.commit = if in_group { Commit::AfterProcessing } else { Commit::None };
+    } else if consumer.commit != Commit::None && !in_group {
         let help = "give it a `group`, or leave `commit` out";
         let problem = Problem::with_help("only a consumer with a `group` can commit offsets", help);
         reader.report.error(table.value_span(kafka::COMMIT), problem);
     }
-    commit
 }
 
-/// Reads `restart`, which has a default for a consumer that crashes on a record.
-fn restart(reader: &mut Reader, table: &mut Table<'_>, in_group: bool, crashes: bool) -> Option<Duration> {
-    let Some(restart) = table.spanned(kafka::RESTART, &mut reader.report) else {
-        return crashes.then_some(Consumer::RESTART);
-    };
-    if !in_group && !crashes {
+/// Checks `restart`, which has a default for a consumer that crashes on a record.
+fn complete_restart(reader: &mut Reader, table: &Table<'_>, consumer: &mut Consumer, crashes: bool) {
+    if let Some(program) = &consumer.program {
+        consumer.restart = Some(program.restart);
+    } else if crashes {
+        consumer.restart.get_or_insert(Consumer::RESTART);
+    } else if consumer.restart.is_some() && consumer.group.is_none() {
         let problem = Problem::with_help(
             "a consumer without a `group` never exits, so it is never restarted",
             "leave `restart` out",
         );
-        reader.report.error(restart.span, problem);
+        reader.report.error(table.value_span(kafka::RESTART), problem);
     }
-    Some(restart.value)
 }

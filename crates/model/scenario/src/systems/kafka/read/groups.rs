@@ -6,7 +6,7 @@ use plan::tables::consumer::kafka_source;
 use plan::tables::kafka::groups::{has_consumer_protocol, keys};
 use plan::{ClientLibrary, Config, Group, Machines, Problem};
 
-use crate::read::config::{config, setting_span};
+use crate::read::config::setting_span;
 use crate::read::reader::Reader;
 use crate::table::Table;
 use crate::table::values::Spanned;
@@ -117,12 +117,11 @@ pub(crate) fn protocol_conflicts(
 pub(crate) fn groups(reader: &mut Reader, root: &mut Table<'_>, cluster: &Machines) -> Vec<Group> {
     let mut groups: Vec<Group> = Vec::new();
     for mut table in root.tables(kafka_source::GROUP, &mut reader.report) {
-        let name = table.required_spanned(keys::NAME, &mut reader.report);
-        let config = config(&mut table, keys::CONFIG, Scope::Group, &mut reader.report);
-        for (setting, problem) in bound_conflicts(&cluster.config, &config) {
+        let group: Group = reader.section(&mut table);
+        for (setting, problem) in bound_conflicts(&cluster.config, &group.config) {
             reader.report.error(setting_span(&table, keys::CONFIG, &setting), problem);
         }
-        if let Some(Spanned { value: name, span }) = name {
+        if let Some(Spanned { value: name, span }) = table.given(keys::NAME, &group.name) {
             // A program may be in a group that the scenario does not name.
             if !reader.names.groups.contains(&name) && !reader.plan.has_programs() {
                 reader.report.error(span, unknown("group", &name, reader.names.groups.iter().map(String::as_str)));
@@ -131,8 +130,8 @@ pub(crate) fn groups(reader: &mut Reader, root: &mut Table<'_>, cluster: &Machin
             } else if !reader.names.has_consumer_protocol {
                 reader.report.error(span, needs_version("a [[group]]", "4.0"));
             }
-            reader.record_config_locations(&format!("group.{name}"), &table, keys::CONFIG, &config);
-            groups.push(Group { name, config, ..table.section(&mut reader.report) });
+            reader.record_config_locations(&format!("group.{name}"), &table, keys::CONFIG, &group.config);
+            groups.push(group);
         }
         table.finish(&mut reader.report);
     }

@@ -1,15 +1,14 @@
 //! Reads the `[[producer]]` tables of a Kafka scenario.
 
 use plan::tables::producer::{kafka, kafka_destination, workload};
-use plan::{Duration, Payload, Problem, Producer, Scope, Transactions, limits};
+use plan::{Duration, Payload, Problem, Producer, Transactions, limits};
 
 use super::client_config::{apply_version_defaults, producer_conflicts, transaction_conflicts, unknown_address};
 use super::libraries::{apply_library, library};
 use crate::read::clients::{check_topic, client, workload};
-use crate::read::config::{self, config};
+use crate::read::config;
 use crate::read::reader::Reader;
 use crate::table::Table;
-use crate::table::report::Report;
 
 pub(crate) fn producers(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Producer> {
     root.tables("producer", &mut reader.report).into_iter().filter_map(|table| producer(reader, table)).collect()
@@ -19,53 +18,51 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Option<Producer> {
     let client = client(reader, &mut table);
     let name = client.name.clone();
     reader.record_location(format!("producer.{name}"), config::setting_span(&table, kafka::CONFIG, "acks"));
-    let direct = table.spanned(kafka_destination::DIRECT, &mut reader.report);
-    // A variant may add `direct` to a producer that has a topic, so both keys are allowed together.
-    let is_program = table.is_program();
-    let target = match direct.is_some() || is_program {
-        true => table.spanned(kafka_destination::TOPIC, &mut reader.report),
-        false => table.required_spanned(kafka_destination::TOPIC, &mut reader.report),
-    };
-    if let Some(target) = &target {
-        check_topic(reader, target);
-    }
-    if let Some(direct) = &direct {
-        reader.names.direct_targets.insert(direct.value.clone(), direct.span);
-    }
     let mut producer = workload(reader, &mut table, client);
+    let is_direct = producer.direct.is_some();
+    // A variant may add `direct` to a producer that has a topic, so both keys are allowed together.
+    if !is_direct && !table.is_program() {
+        table.require_key(kafka_destination::TOPIC, &mut reader.report);
+    }
+    if let Some(topic) = table.given(kafka_destination::TOPIC, &producer.topic) {
+        check_topic(reader, &topic);
+    }
+    if let Some(called) = &producer.direct {
+        reader.names.direct_targets.insert(called.clone(), table.value_span(kafka_destination::DIRECT));
+        producer.topic = called.clone();
+    }
     crate::read::input::kafka_headers(reader, &mut table, &mut producer.input);
     producer.tombstones.take_if(|share| share.0 == 0);
-    if producer.tombstones.is_some() && direct.is_some() {
+    if producer.tombstones.is_some() && is_direct {
         let problem = Problem::new("`direct` and `tombstones` are mutually exclusive");
         reader.report.error(table.key_span(kafka::TOMBSTONES), problem);
     }
     if let Some(age) = producer.timestamp_age {
         check_timestamp_age(reader, &table, age);
     }
-    let transactions = transactions(&mut table, direct.is_some(), &mut reader.report);
-    let resends = table.spanned(kafka::RESENDS, &mut reader.report);
-    if let Some(resends) = resends.as_ref().filter(|it| it.value && (direct.is_some() || transactions.is_some())) {
-        let other = if direct.is_some() { "direct" } else { "transaction" };
-        reader.report.error(resends.span, Problem::new(format!("`{other}` and `resends` are mutually exclusive")));
+    producer.transactions = transactions(reader, &mut table, is_direct);
+    let is_transactional = producer.transactions.is_some();
+    if producer.resends && (is_direct || is_transactional) {
+        let other = if is_direct { "direct" } else { "transaction" };
+        let problem = Problem::new(format!("`{other}` and `resends` are mutually exclusive"));
+        reader.report.error(table.value_span(kafka::RESENDS), problem);
     }
-    let resends = resends.map_or(kafka::RESENDS.default_value(), |resends| resends.value);
-    let mut config = config(&mut table, kafka::CONFIG, Scope::Producer, &mut reader.report);
-    apply_library(library(reader, &mut table), &mut config, transactions.is_some());
-    reader.record_setting_locations(&format!("producer.{name}"), &table, kafka::CONFIG, &config);
-    if direct.is_none() {
-        apply_version_defaults(reader, &mut config);
+    let config = &mut producer.config;
+    apply_library(library(reader, &mut table), config, is_transactional);
+    reader.record_setting_locations(&format!("producer.{name}"), &table, kafka::CONFIG, config);
+    if !is_direct {
+        apply_version_defaults(reader, config);
     }
-    for (setting, problem) in producer_conflicts(&config)
+    for (setting, problem) in producer_conflicts(config)
         .into_iter()
-        .chain(transaction_conflicts(&config, transactions.is_some()))
-        .chain(unknown_address(reader, &config))
+        .chain(transaction_conflicts(config, is_transactional))
+        .chain(unknown_address(reader, config))
     {
         reader.report.error(config::setting_span(&table, kafka::CONFIG, setting), problem);
     }
+    let has_destination = is_direct || table.is_program() || table.gives(kafka_destination::TOPIC);
     table.finish(&mut reader.report);
-    let direct = direct.map(|direct| direct.value);
-    let topic = direct.clone().or(target.map(|target| target.value)).or(is_program.then(String::new))?;
-    Some(Producer { topic, direct, transactions, resends, config, ..producer })
+    has_destination.then_some(producer)
 }
 
 /// Checks that nothing else in the table of a producer with `keys = 0` needs a key.
@@ -93,15 +90,12 @@ fn check_timestamp_age(reader: &mut Reader, table: &Table<'_>, age: Duration) {
     }
 }
 
-fn transactions(table: &mut Table<'_>, is_direct: bool, report: &mut Report) -> Option<Transactions> {
-    let records = table.spanned(kafka::TRANSACTION, report);
-    let aborted = table.spanned(kafka::ABORTS, report);
-    let Some(records) = records else {
-        if let Some(aborted) = aborted {
-            let problem =
-                Problem::with_help("the producer has no transactions to abort", "write transaction = 10 as well");
-            report.error(aborted.span, problem);
-        }
+fn transactions(reader: &mut Reader, table: &mut Table<'_>, is_direct: bool) -> Option<Transactions> {
+    let transactions: Transactions = reader.section(table);
+    let report = &mut reader.report;
+    let Some(records) = table.given(kafka::TRANSACTION, &transactions.records) else {
+        let problem = Problem::with_help("the producer has no transactions to abort", "write transaction = 10 as well");
+        table.check(kafka::ABORTS, Err(problem), report);
         return None;
     };
     if records.value == 0 {
@@ -110,8 +104,5 @@ fn transactions(table: &mut Table<'_>, is_direct: bool, report: &mut Report) -> 
     if is_direct {
         report.error(records.span, Problem::new("`direct` and `transaction` are mutually exclusive"));
     }
-    Some(Transactions {
-        records: records.value,
-        aborted: aborted.map_or(kafka::ABORTS.default_value(), |aborted| aborted.value),
-    })
+    Some(transactions)
 }

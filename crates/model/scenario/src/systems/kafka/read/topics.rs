@@ -6,16 +6,14 @@ use plan::tables::kafka::topic::keys;
 use plan::{Machines, Problem, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC, Topic, limits};
 
 use crate::names::rules::is_valid_name;
-use crate::read::original::settings::{self, Owner};
 use crate::read::reader::Reader;
 use crate::table::Table;
 
 pub(crate) fn topics(reader: &mut Reader, root: &mut Table<'_>, cluster: &Machines) -> Vec<Topic> {
     let mut topics: Vec<Topic> = Vec::new();
     for mut table in root.tables("topic", &mut reader.report) {
-        let name = table.required_spanned(keys::NAME, &mut reader.report);
-        let parsed = topic(reader, &mut table, cluster, name.as_ref().map_or("", |name| &name.value));
-        if let Some(name) = name {
+        let topic = topic(reader, &mut table, cluster);
+        if let Some(name) = table.given(keys::NAME, &topic.name) {
             if !is_valid_name(&name.value) || name.value.len() > limits::TOPIC_NAME_LENGTH {
                 let max = limits::TOPIC_NAME_LENGTH;
                 let problem = Problem::new(format!(
@@ -23,26 +21,27 @@ pub(crate) fn topics(reader: &mut Reader, root: &mut Table<'_>, cluster: &Machin
                 ));
                 reader.report.error(name.span, problem);
             }
-            if reader.names.topics.insert(name.value.clone(), parsed.partitions).is_some() {
+            if reader.names.topics.insert(name.value.clone(), topic.partitions).is_some() {
                 reader.report.error(name.span, Problem::new(format!("duplicate topic `{}`", name.value)));
             }
-            topics.push(Topic { name: name.value, ..parsed });
+            topics.push(topic);
         }
         table.finish(&mut reader.report);
     }
     topics
 }
 
-fn topic(reader: &mut Reader, table: &mut Table<'_>, cluster: &Machines, name: &str) -> Topic {
+fn topic(reader: &mut Reader, table: &mut Table<'_>, cluster: &Machines) -> Topic {
+    let mut topic: Topic = reader.section(table);
+    let name = &topic.name;
     let report = &mut reader.report;
     let default = |setting: &str| u32::try_from(cluster.config.integer(setting)).unwrap_or(u32::MAX);
-    let given = table.optional(keys::PARTITIONS, report);
-    let partitions = given.unwrap_or_else(|| default("num.partitions"));
+    let is_given = table.gives(keys::PARTITIONS);
+    let partitions = if is_given { topic.partitions } else { default("num.partitions") };
     let max =
         if plan::tables::kafka::topic::is_internal(name) { limits::INTERNAL_PARTITIONS } else { limits::PARTITIONS };
     if !(1..=max).contains(&partitions) {
-        let origin =
-            if given.is_some() { String::new() } else { format!(", and num.partitions makes it {partitions}") };
+        let origin = if is_given { String::new() } else { format!(", and num.partitions makes it {partitions}") };
         report.error(
             table.value_span(keys::PARTITIONS),
             Problem::new(format!("`partitions` must be from 1 to {max}{origin}")),
@@ -51,7 +50,7 @@ fn topic(reader: &mut Reader, table: &mut Table<'_>, cluster: &Machines, name: &
     // The error is reported; a valid number avoids further errors about each selector.
     let partitions = partitions.clamp(1, max);
     let replication =
-        table.optional(keys::REPLICATION, report).unwrap_or_else(|| default("default.replication.factor"));
+        if table.gives(keys::REPLICATION) { topic.replication } else { default("default.replication.factor") };
     let span = table.value_span(keys::REPLICATION);
     if replication == 0 {
         report.error(span, Problem::new("`replication` must be at least 1"));
@@ -60,22 +59,21 @@ fn topic(reader: &mut Reader, table: &mut Table<'_>, cluster: &Machines, name: &
         let message = format!("replication {replication} is above the number of brokers, {}", cluster.brokers);
         report.error(span, Problem::with_help(message, "every replica needs a broker of its own"));
     }
-    let assignment = table.optional(keys::ASSIGNMENT, report);
-    if let Some(assignment) = &assignment {
+    if let Some(assignment) = &topic.assignment {
         report.check(
             table.value_span(keys::ASSIGNMENT),
             check_assignment(assignment, partitions, replication, cluster.brokers),
         );
     }
-    let mut config = settings::config(reader, table, keys::CONFIG, Owner::Topic(name));
+    let config = &mut topic.config;
     if name == TRANSACTIONS_TOPIC && !config.gives("min.insync.replicas") {
         config.set("min.insync.replicas", cluster.config.value("transaction.state.log.min.isr"));
     }
     if name == SHARE_STATE_TOPIC && !config.gives("min.insync.replicas") {
         config.set("min.insync.replicas", cluster.config.value("share.coordinator.state.topic.min.isr"));
     }
-    reader.record_config_locations(&format!("topic.{name}"), table, keys::CONFIG, &config);
-    Topic { partitions, replication, assignment, config, ..table.section(&mut reader.report) }
+    reader.record_config_locations(&format!("topic.{name}"), table, keys::CONFIG, config);
+    Topic { partitions, replication, ..topic }
 }
 
 fn check_assignment(assignment: &[Vec<u32>], partitions: u32, replication: u32, brokers: u32) -> Result<(), Problem> {

@@ -14,8 +14,13 @@ const VERSION: &str = "inter.broker.protocol.version";
 pub(super) const ELR: &str = "eligible.leader.replicas.version";
 
 /// Fills in the defaults that depend on the kind of cluster, and checks the feature against the version.
-pub(super) fn resolve(reader: &mut Reader, table: &mut Table<'_>, cluster: &mut Machines, is_plan: bool) {
-    let is_kraft = cluster.controllers > 0;
+pub(super) fn resolve(
+    reader: &mut Reader,
+    table: &mut Table<'_>,
+    cluster: &mut Machines,
+    is_kraft: bool,
+    is_plan: bool,
+) {
     if !cluster.config.gives(VERSION) {
         if is_kraft {
             // KRaft is the only mode since Kafka 4, so default to the newest modelled version.

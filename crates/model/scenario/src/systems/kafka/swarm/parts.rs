@@ -69,7 +69,7 @@ pub(super) fn members(plan: &Plan) -> impl Iterator<Item = (&Consumer, ClientCon
 }
 
 pub(super) fn is_kraft(plan: &Plan) -> bool {
-    plan.machines().controllers > 0
+    plan.quorum().controllers > 0
 }
 
 pub(super) fn has_groups(plan: &Plan) -> bool {

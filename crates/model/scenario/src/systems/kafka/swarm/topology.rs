@@ -1,6 +1,6 @@
 //! The family `topology`: the nodes, the version of Kafka, and the numbers of partitions and log directories.
 
-use plan::{Machines, Plan};
+use plan::{Plan, Quorum};
 
 use super::parts::{cluster, has_groups, has_transactions, is_kraft};
 use crate::draw::swarm::Draw;
@@ -14,7 +14,7 @@ pub(super) fn draw_nodes(plan: &Plan, draw: &mut Draw<'_>) {
     let count = *draw.stream.pick(&[1, 3, 3, 3, 5]);
     match draw.stream.below(8) {
         0..3 if may_have_zookeeper => draw.choice().set("cluster.zookeepers", count),
-        3 if may_combine => draw.choice().set_text("cluster.controllers", Machines::COMBINED),
+        3 if may_combine => draw.choice().set_text("cluster.controllers", Quorum::COMBINED),
         _ => draw.choice().set("cluster.controllers", count),
     };
     let brokers = *draw.stream.pick(&[3, 3, 4, 4, 5]);

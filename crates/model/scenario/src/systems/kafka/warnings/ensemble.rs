@@ -8,12 +8,12 @@ use crate::lint::warnings::cluster_setting_paths;
 /// An ensemble of even size tolerates no more failures than the next smaller one. ZooKeeper clamps session timeouts to
 /// between 2 and 20 ticks by default.
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
-    let MetadataNodes { group, count: members, .. } = plan.machines().metadata_nodes();
+    let MetadataNodes { group, count: members, .. } = plan.quorum().nodes();
     if members.is_multiple_of(2) {
         let message = format!("{members} {group} tolerate no more failures than {}", members - 1);
         warnings.add(&["cluster.zookeepers".into(), "cluster.controllers".into()], Problem::new(message));
     }
-    if plan.machines().controllers > 0 {
+    if plan.quorum().controllers > 0 {
         return;
     }
     let (requested, granted) = session_timeouts(plan);
@@ -27,7 +27,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
 /// The session timeout that brokers request, and the one that the ensemble grants.
 pub(super) fn session_timeouts(plan: &Plan) -> (Duration, Duration) {
     let config = &plan.machines().config;
-    if plan.machines().controllers > 0 {
+    if plan.quorum().controllers > 0 {
         let session = config.duration("broker.session.timeout.ms");
         return (session, session);
     }

@@ -24,7 +24,7 @@ fn roles(plan: &Plan, selector: &Selector) -> Roles {
             roles.brokers |= name == "brokers";
             roles.metadata_nodes |= matches!(name.as_str(), "zookeepers" | "controllers");
         }
-        Selector::Controller if plan.machines().controllers > 0 => roles.metadata_nodes = true,
+        Selector::Controller if plan.quorum().controllers > 0 => roles.metadata_nodes = true,
         Selector::Leader(..)
         | Selector::Follower(..)
         | Selector::Controller
@@ -78,7 +78,7 @@ pub(super) fn too_short(plan: &Plan, fault: &Fault) -> Option<String> {
     let (lasts, until_settle) = duration(plan, fault)?;
     let (_, session) = session_timeouts(plan);
     let session_timeout =
-        if plan.machines().controllers > 0 { "broker.session.timeout.ms" } else { "zookeeper.session.timeout.ms" };
+        if plan.quorum().controllers > 0 { "broker.session.timeout.ms" } else { "zookeeper.session.timeout.ms" };
     let lag = plan.machines().config.duration("replica.lag.time.max.ms");
     let name = fault.kind.name();
     let verb = if until_settle { "lasts until settle," } else { "lasts" };

@@ -2,7 +2,7 @@
 //! setting has one.
 
 use plan::settings::Scope;
-use plan::{Config, FaultKind, Machines, Plan, Problem};
+use plan::{Config, FaultKind, Plan, Problem};
 
 use super::Warnings;
 
@@ -38,7 +38,7 @@ const NEVER_APPLIED: [(&str, &str); 3] = [
 pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
     let mut check = |owner: String, config: &Config| {
         for (name, _) in config.given() {
-            if let Some(reason) = reason(name, plan.machines()) {
+            if let Some(reason) = reason(name, plan) {
                 let paths = [format!("{owner}.config.{name}")];
                 warnings.add(&paths, Problem::new(format!("`{name}` has no effect {reason}")));
             }
@@ -67,8 +67,8 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
 }
 
 /// The reason why a setting has no effect; `None` if it is applied.
-fn reason(name: &str, cluster: &Machines) -> Option<&'static str> {
-    let is_kraft = cluster.controllers > 0;
+fn reason(name: &str, plan: &Plan) -> Option<&'static str> {
+    let is_kraft = plan.quorum().controllers > 0;
     let is_among = |prefixes: &[&str]| prefixes.iter().any(|prefix| name.starts_with(prefix));
     if is_kraft && (is_among(&ZOOKEEPER_ONLY) || plan::kafka::setting(Scope::ZooKeeper, name).is_some()) {
         return Some("in a cluster with controllers");
@@ -76,7 +76,7 @@ fn reason(name: &str, cluster: &Machines) -> Option<&'static str> {
     if !is_kraft && is_among(&KRAFT_ONLY) {
         return Some("in a cluster with ZooKeeper");
     }
-    if name.ends_with(".assignment.interval.ms") && !cluster.is_at_least(4, 3) {
+    if name.ends_with(".assignment.interval.ms") && !plan.machines().is_at_least(4, 3) {
         return Some("before Kafka 4.3");
     }
     NEVER_APPLIED.iter().find(|(setting, _)| *setting == name).map(|(_, reason)| *reason)

@@ -5,9 +5,8 @@ use plan::tables::queue::publisher::{self, rabbitmq_destination};
 use plan::tables::queue::{connection, subscriber};
 use plan::{Consumer, Problem, Producer, Publisher, Queue, Queueing, Subscriber};
 
-use super::{check_short_string, headers, require_destination, with_largest_key};
+use super::{check_headers, check_short_string, require_destination, with_largest_key};
 use crate::read::clients::{Client, client, workload};
-use crate::read::cluster::restart;
 use crate::read::placeholders::check_placeholders;
 use crate::read::reader::Reader;
 use crate::read::{failures, input};
@@ -40,35 +39,26 @@ fn producer(reader: &mut Reader, mut table: Table<'_>) -> Producer {
     let client = client(reader, &mut table);
     let (exchange, routing_key) = destination(reader, &mut table, &client.name);
     let mut producer = workload(reader, &mut table, client);
-    let fields: Publisher = table.section(&mut reader.report);
-    let resends = table.value(publisher::keys::RESENDS, &mut reader.report);
+    let publisher = Publisher { exchange, routing_key, ..reader.section(&mut table) };
     input::properties(reader, &mut table, &mut producer.input, &PROPERTIES);
-    let headers = headers(reader, &mut table, publisher::keys::HEADERS);
     let span = table.value_span(publisher::keys::HEADERS);
-    for (header, value) in &headers {
+    reader.report.check(span, check_headers(&publisher.headers));
+    for (header, value) in &publisher.headers {
         input::check_queue_header(reader, &mut producer.input, value, span);
         if header == "CC" || header == "BCC" {
             let message = format!("the header `{header}` lists further routing keys, which is not supported");
             reader.report.error(span, Problem::with_help(message, "add a [[binding]] instead"));
         }
     }
-    let publisher = Publisher {
-        exchange,
-        routing_key,
-        headers,
-        expiration: table.optional(publisher::rabbitmq::EXPIRATION, &mut reader.report),
-        brokers: brokers(reader, &mut table),
-        heartbeat: table.optional(connection::keys::HEARTBEAT, &mut reader.report),
-        ..fields
-    };
+    check_brokers(reader, &table, &publisher.brokers);
     table.finish(&mut reader.report);
-    finish_producer(producer, publisher, resends)
+    finish_producer(producer, publisher)
 }
 
 /// Gives a producer its publisher, and the destination of that.
-pub(crate) fn finish_producer(producer: Producer, publisher: Publisher, resends: bool) -> Producer {
+pub(crate) fn finish_producer(producer: Producer, publisher: Publisher) -> Producer {
     let topic = if publisher.exchange.is_empty() { &publisher.routing_key } else { &publisher.exchange };
-    Producer { topic: topic.clone(), resends, publisher: Some(publisher), ..producer }
+    Producer { topic: topic.clone(), publisher: Some(publisher), ..producer }
 }
 
 /// Reads a producer's exchange and routing key.
@@ -108,60 +98,49 @@ fn destination(reader: &mut Reader, table: &mut Table<'_>, producer: &str) -> (S
     (exchange.value, routing_key)
 }
 
-/// Reads a consumer's name, node count and program, and declares the consumer.
-pub(crate) fn start_consumer(reader: &mut Reader, table: &mut Table<'_>) -> Client {
-    let client = client(reader, table);
-    let name = &client.name;
+/// Reads a consumer's own fields, and declares the consumer.
+pub(crate) fn start_consumer(reader: &mut Reader, table: &mut Table<'_>) -> Consumer {
+    let Client { name, count, program } = client(reader, table);
     reader.names.members.insert(name.clone());
     reader.record_location(format!("consumer.{name}"), table.span);
     for key in [keys::FAILS.name(), keys::ON_FAILURE.name()].into_iter().filter(|key| table.has(*key)) {
         reader.record_location(format!("consumer.{name}.{key}"), table.value_span(key));
     }
-    client
+    let mut consumer: Consumer = reader.section(table);
+    if let Some(program) = &program {
+        consumer.restart = Some(program.restart);
+    }
+    let topics = queues(reader, table, &consumer.topics);
+    Consumer { name, count, program, topics, ..consumer }
 }
 
 fn consumer(reader: &mut Reader, mut table: Table<'_>) -> Consumer {
-    let client = start_consumer(reader, &mut table);
-    let topics = queues(reader, &mut table);
-    let failures = failures::of_queues(reader, &mut table, &topics);
-    let prefetch = table.value(subscriber::rabbitmq::PREFETCH, &mut reader.report);
-    let subscriber = Subscriber { prefetch, ..subscriber_fields(reader, &mut table) };
-    Consumer { topics, failures, subscriber: Some(subscriber), ..finish_consumer(reader, table, client) }
-}
-
-/// Reads the keys of a subscriber that have a field, and those of its connection.
-pub(crate) fn subscriber_fields(reader: &mut Reader, table: &mut Table<'_>) -> Subscriber {
-    let mut subscriber: Subscriber = table.section(&mut reader.report);
-    subscriber.brokers = brokers(reader, table);
-    subscriber.heartbeat = table.optional(connection::keys::HEARTBEAT, &mut reader.report);
-    subscriber
-}
-
-/// Reads `process` and `restart`, and finishes the table.
-pub(crate) fn finish_consumer(reader: &mut Reader, mut table: Table<'_>, client: Client) -> Consumer {
-    let Client { name, count, program } = client;
-    let restart = program
-        .as_ref()
-        .map(|it| it.restart)
-        .or_else(|| restart(reader, &mut table, subscriber::keys::RESTART, Consumer::RESTART));
-    let consumer = Consumer { name, count, program, restart, ..table.section(&mut reader.report) };
+    let mut consumer = start_consumer(reader, &mut table);
+    // Kafka's key gets an error of its own, which names this one. A program may declare its queues itself.
+    if !table.has("topics") && !table.is_program() {
+        table.require_key(subscriber::source::QUEUES, &mut reader.report);
+    }
+    consumer.failures = failures::of_queues(reader, &mut table, &consumer.topics);
+    consumer.subscriber = Some(subscriber_of(reader, &mut table));
     table.finish(&mut reader.report);
     consumer
 }
 
-pub(crate) fn queues(reader: &mut Reader, table: &mut Table<'_>) -> Vec<String> {
-    // Kafka's key gets an error of its own, which names this one. A program may declare its queues itself.
-    let given = match table.has("topics") || table.is_program() {
-        true => table.elements(subscriber::source::QUEUES, &mut reader.report),
-        false => table.required_elements(subscriber::source::QUEUES, &mut reader.report),
-    };
-    if given.as_ref().is_some_and(Vec::is_empty) {
+pub(crate) fn subscriber_of(reader: &mut Reader, table: &mut Table<'_>) -> Subscriber {
+    let subscriber: Subscriber = reader.section(table);
+    check_brokers(reader, table, &subscriber.brokers);
+    subscriber
+}
+
+/// Returns the valid ones of a consumer's queues.
+fn queues(reader: &mut Reader, table: &Table<'_>, listed: &[String]) -> Vec<String> {
+    if table.gives(subscriber::source::QUEUES) && listed.is_empty() {
         reader
             .report
             .error(table.value_span(subscriber::source::QUEUES), Problem::new("`queues` must name at least one queue"));
     }
     let mut queues = Vec::new();
-    for Spanned { value: queue, span } in given.unwrap_or_default() {
+    for Spanned { value: queue, span } in table.given_elements(subscriber::source::QUEUES, listed) {
         if queues.contains(&queue) {
             reader.report.error(span, Problem::new(format!("duplicate queue `{queue}`")));
             continue;
@@ -190,19 +169,17 @@ fn check_owner(reader: &Reader, queue: &Queue, owner: &str, consumers: &[Consume
     Ok(())
 }
 
-pub(crate) fn brokers(reader: &mut Reader, table: &mut Table<'_>) -> Vec<u32> {
-    let Some(given) = table.elements(connection::keys::BROKERS, &mut reader.report) else { return Vec::new() };
-    if given.is_empty() {
+pub(crate) fn check_brokers(reader: &mut Reader, table: &Table<'_>, brokers: &[u32]) {
+    if table.gives(connection::keys::BROKERS) && brokers.is_empty() {
         let problem = Problem::with_help("the list of brokers is empty", "list broker ids, such as [2, 3, 1]");
         reader.report.error(table.value_span(connection::keys::BROKERS), problem);
     }
     let mut ids = Vec::new();
-    for Spanned { value: id, span } in given {
+    for Spanned { value: id, span } in table.given_elements(connection::keys::BROKERS, brokers) {
         if ids.contains(&id) {
             reader.report.error(span, Problem::new(format!("duplicate broker {id}")));
         } else if reader.report.check(span, reader.names.check_broker(id)).is_some() {
             ids.push(id);
         }
     }
-    ids
 }

@@ -5,15 +5,11 @@ pub(crate) mod topology;
 
 use std::collections::BTreeMap;
 
-use plan::keys::{Section, TypedKey};
-use plan::settings::Scope;
-use plan::tables::cluster::{broker, keys, machines};
+use plan::tables::cluster::{broker, keys};
 use plan::tables::queue::publisher::rabbitmq_destination;
 use plan::{BrokerOverride, Machines, Problem, Selector, limits};
 
-use crate::read::cluster::{aliases_and_fields, check_broker_override, flaws, nodes, restart};
-use crate::read::config::config;
-use crate::read::original::settings::{self, Owner};
+use crate::read::cluster::{check_broker_override, check_flaws, machines};
 use crate::read::reader::Reader;
 use crate::table::Table;
 
@@ -26,30 +22,16 @@ pub(crate) fn draws_topology(root: &mut Table<'_>) -> bool {
 ///
 /// `default_brokers` applies if `[chaos] swarm` draws the topology, and the seed keeps the defaults.
 pub(crate) fn cluster(reader: &mut Reader, mut table: Table<'_>, default_brokers: Option<u32>) -> Machines {
-    table.entry(machines::SYSTEM); // already read by `read::cluster::system`
-    let brokers =
-        nodes(reader, &mut table, machines::BROKERS, default_brokers.is_none()).or(default_brokers).unwrap_or(3);
-    reader.names.brokers = brokers;
-    let mut cluster = Machines {
-        brokers,
-
-        flaws: flaws(reader, &mut table, false),
-        config: settings::config(reader, &mut table, keys::CONFIG, Owner::Cluster),
-        restart: restart(reader, &mut table, keys::RESTART, Machines::RESTART),
-        ..Machines::blank()
-    };
-    aliases_and_fields(reader, &mut table, &mut cluster);
-    reader.record_config_locations("cluster", &table, keys::CONFIG, &cluster.config);
-    for mut broker in table.tables(keys::BROKER, &mut reader.report) {
-        let id = broker.required_spanned(broker::ID, &mut reader.report);
-        let config = config(&mut broker, broker::CONFIG, Scope::Broker, &mut reader.report);
-        let own: BrokerOverride = broker.section(&mut reader.report);
-        broker.finish(&mut reader.report);
-        if let Some(id) =
-            id.filter(|id| reader.report.check(id.span, check_broker_override(&cluster, id.value)).is_some())
+    let mut cluster = machines(reader, &mut table, default_brokers);
+    check_flaws(reader, &table, &cluster.flaws, false);
+    for mut own_table in table.tables(keys::BROKER, &mut reader.report) {
+        let own: BrokerOverride = reader.section(&mut own_table);
+        if let Some(id) = own_table.given(broker::ID, &own.id)
+            && reader.report.check(id.span, check_broker_override(&cluster, own.id)).is_some()
         {
-            cluster.overrides.push(BrokerOverride { id: id.value, config, ..own });
+            cluster.overrides.push(own);
         }
+        own_table.finish(&mut reader.report);
     }
     table.finish(&mut reader.report);
     cluster
@@ -77,25 +59,18 @@ pub(crate) fn check_short_string(key: &str, text: &str) -> Result<(), Problem> {
     }
 }
 
-/// Reads `headers`, which must fit the smallest frame together with the other properties of a message.
-pub(crate) fn headers(
-    reader: &mut Reader,
-    table: &mut Table<'_>,
-    key: &TypedKey<BTreeMap<String, String>>,
-) -> BTreeMap<String, String> {
+/// Checks that `headers` fit the smallest frame together with the other properties of a message.
+pub(crate) fn check_headers(headers: &BTreeMap<String, String>) -> Result<(), Problem> {
     /// A header's two lengths and its type.
     const OVERHEAD_BYTES: usize = 6;
-    let headers = table.value(key, &mut reader.report);
     let size = |(name, value): (&String, &String)| name.len() + with_largest_key(value).len() + OVERHEAD_BYTES;
-    let problem = if headers.iter().map(size).sum::<usize>() > limits::HEADER_BYTES {
-        format!("`headers` must have at most {} bytes in all", limits::HEADER_BYTES)
+    if headers.iter().map(size).sum::<usize>() > limits::HEADER_BYTES {
+        Err(Problem::new(format!("`headers` must have at most {} bytes in all", limits::HEADER_BYTES)))
     } else if headers.keys().any(|name| name.len() > limits::ROUTING_KEY_BYTES) {
-        format!("the name of a header must have at most {} bytes", limits::ROUTING_KEY_BYTES)
+        Err(Problem::new(format!("the name of a header must have at most {} bytes", limits::ROUTING_KEY_BYTES)))
     } else {
-        return headers;
-    };
-    reader.report.error(table.value_span(key), Problem::new(problem));
-    headers
+        Ok(())
+    }
 }
 
 /// The longest text that a template can give.

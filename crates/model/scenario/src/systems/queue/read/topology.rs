@@ -2,12 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use plan::keys::TypedKey;
 use plan::tables::queue::routing::STANDARD_EXCHANGES;
 use plan::tables::queue::topology::{binding, exchange, queue, rabbitmq_queue};
 use plan::{Binding, Exchange, ExchangeType, Problem, Queue, limits};
 
-use super::{check_short_string, headers, require_one_of};
+use super::{check_headers, check_short_string, require_one_of};
 use crate::names::rules::check_name;
 use crate::read::reader::Reader;
 use crate::table::Table;
@@ -22,19 +21,12 @@ pub(crate) fn tables<'d>(reader: &mut Reader, root: &mut Table<'d>, key: &'stati
     root.limited_tables(key, &plural, limits::QUEUES, &mut reader.report)
 }
 
-fn name(
-    reader: &mut Reader,
-    table: &mut Table<'_>,
-    key: &TypedKey<String>,
-    check: fn(&str) -> Result<(), Problem>,
-) -> Option<Spanned<String>> {
-    let name = table.required_spanned(key, &mut reader.report)?;
+fn check_declared_name(reader: &mut Reader, name: &Spanned<String>, check: fn(&str) -> Result<(), Problem>) {
     reader.report.check(name.span, check(&name.value));
     if name.value.starts_with("amq.") {
         let help = "choose another name; the standard exchanges such as amq.topic need no declaration";
         reader.report.error(name.span, Problem::with_help("the prefix `amq.` is reserved for the broker", help));
     }
-    Some(name)
 }
 
 /// AMQP permits colons, and MassTransit names its exchanges `Namespace:Type`.
@@ -50,17 +42,18 @@ fn check_exchange_name(name: &str) -> Result<(), Problem> {
 pub(crate) fn exchanges(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Exchange> {
     let (mut exchanges, mut alternates) = (Vec::new(), Vec::new());
     for mut table in tables(reader, root, "exchange") {
-        let name = name(reader, &mut table, exchange::NAME, check_exchange_name);
-        let exchange: Exchange = table.section(&mut reader.report);
+        let exchange: Exchange = reader.section(&mut table);
+        let name = table.given(exchange::NAME, &exchange.name);
         if let Some(alternate) = &exchange.alternate {
             alternates.push(Spanned { value: alternate.clone(), span: table.value_span(exchange::ALTERNATE) });
         }
         table.finish(&mut reader.report);
-        let Some(Spanned { value: name, span }) = name else { continue };
-        if reader.names.exchanges.insert(name.clone(), exchange.exchange_type).is_some() {
-            reader.report.error(span, Problem::new(format!("duplicate exchange `{name}`")));
+        let Some(name) = name else { continue };
+        check_declared_name(reader, &name, check_exchange_name);
+        if reader.names.exchanges.insert(name.value, exchange.exchange_type).is_some() {
+            reader.report.error(name.span, Problem::new(format!("duplicate exchange `{}`", exchange.name)));
         }
-        exchanges.push(Exchange { name, ..exchange });
+        exchanges.push(exchange);
     }
     reader.names.exchanges.extend(STANDARD_EXCHANGES.map(|(name, exchange_type)| (name.to_owned(), exchange_type)));
     for alternate in alternates {
@@ -72,11 +65,13 @@ pub(crate) fn exchanges(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Exchan
 pub(crate) fn queues(reader: &mut Reader, root: &mut Table<'_>, read_rest: &QueueReader<'_>) -> Vec<Queue> {
     let mut queues = Vec::new();
     for mut table in tables(reader, root, "queue") {
-        let name = name(reader, &mut table, queue::NAME, check_name);
-        if let Some(name) = name.as_ref().filter(|name| !reader.names.queues.insert(name.value.clone())) {
-            reader.report.error(name.span, Problem::new(format!("duplicate queue `{}`", name.value)));
+        let mut queue = queue(reader, &mut table);
+        if let Some(name) = table.given(queue::NAME, &queue.name) {
+            check_declared_name(reader, &name, check_name);
+            if !reader.names.queues.insert(name.value) {
+                reader.report.error(name.span, Problem::new(format!("duplicate queue `{}`", queue.name)));
+            }
         }
-        let mut queue = queue(reader, &mut table, name.map(|name| name.value).unwrap_or_default());
         read_rest(reader, &mut table, &mut queue);
         table.finish(&mut reader.report);
         queues.push(queue);
@@ -93,16 +88,16 @@ const QUEUE_KEYS_FIRST_IN_HELP: &[&str] = &[
     rabbitmq_queue::OWNER.name(),
 ];
 
-fn queue(reader: &mut Reader, table: &mut Table<'_>, name: String) -> Queue {
-    reader.record_location(format!("queue.{name}"), table.span);
-    let report = &mut reader.report;
+fn queue(reader: &mut Reader, table: &mut Table<'_>) -> Queue {
     table.list_first(QUEUE_KEYS_FIRST_IN_HELP);
-    let fields: Queue = table.section(report);
-    let durable = table.optional(rabbitmq_queue::DURABLE, report).unwrap_or(!fields.exclusive);
-
-    let owner = table.spanned(rabbitmq_queue::OWNER, report);
-    report.check(table.value_span(rabbitmq_queue::LEADER), reader.names.check_broker(fields.leader));
-    if fields.exclusive && !table.has(rabbitmq_queue::OWNER) {
+    let mut queue: Queue = reader.section(table);
+    reader.record_location(format!("queue.{}", queue.name), table.span);
+    if !table.gives(rabbitmq_queue::DURABLE) {
+        queue.durable = !queue.exclusive;
+    }
+    let report = &mut reader.report;
+    report.check(table.value_span(rabbitmq_queue::LEADER), reader.names.check_broker(queue.leader));
+    if queue.exclusive && !table.has(rabbitmq_queue::OWNER) {
         let help = "write owner = \"CONSUMER\", the consumer whose connection the queue belongs to";
         report.error(
             table.value_span(rabbitmq_queue::EXCLUSIVE),
@@ -117,11 +112,10 @@ fn queue(reader: &mut Reader, table: &mut Table<'_>, name: String) -> Queue {
             Problem::with_help("`owner` and `leader` are mutually exclusive", help),
         );
     }
-    if let Some(owner) = &owner {
-        reader.names.owner_spans.insert(name.clone(), owner.span);
+    if queue.owner.is_some() {
+        reader.names.owner_spans.insert(queue.name.clone(), table.value_span(rabbitmq_queue::OWNER));
     }
-    let owner = owner.map(|owner| owner.value);
-    Queue { name, durable, owner, ..fields }
+    queue
 }
 
 pub(crate) fn bindings(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Binding> {
@@ -156,8 +150,9 @@ fn check_binding_headers(headers: &BTreeMap<String, String>, exchange_type: Exch
 }
 
 fn binding(reader: &mut Reader, table: &mut Table<'_>) -> Option<Binding> {
+    let fields: Binding = reader.section(table);
     let (names, report) = (&reader.names, &mut reader.report);
-    let exchange = table.required_spanned(binding::EXCHANGE, report);
+    let exchange = table.given(binding::EXCHANGE, &fields.exchange);
     let exchange_type = exchange.as_ref().and_then(|it| report.check(it.span, names.check_exchange(&it.value)));
     let queue = table.spanned(binding::QUEUE, report);
     if let Some(queue) = &queue {
@@ -167,18 +162,12 @@ fn binding(reader: &mut Reader, table: &mut Table<'_>) -> Option<Binding> {
     if let Some(destination) = &to_exchange {
         report.check(destination.span, names.check_exchange(&destination.value));
     }
-    let fields: Binding = table.section(report);
     report.check(table.value_span(binding::ROUTING_KEY), check_short_string("routing_key", &fields.routing_key));
     require_one_of(reader, table, [binding::QUEUE.name(), binding::TO_EXCHANGE.name()], "[[binding]]");
-    let headers = headers(reader, table, binding::HEADERS);
+    table.check(binding::HEADERS, check_headers(&fields.headers), &mut reader.report);
     if let Some(exchange_type) = exchange_type {
-        reader.report.check(table.value_span(binding::HEADERS), check_binding_headers(&headers, exchange_type));
+        reader.report.check(table.value_span(binding::HEADERS), check_binding_headers(&fields.headers, exchange_type));
     }
-    Some(Binding {
-        exchange: exchange?.value,
-        to_exchange: queue.is_none(),
-        destination: queue.or(to_exchange)?.value,
-        headers,
-        ..fields
-    })
+    exchange?;
+    Some(Binding { to_exchange: queue.is_none(), destination: queue.or(to_exchange)?.value, ..fields })
 }
