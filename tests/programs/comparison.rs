@@ -60,14 +60,78 @@ fn a_repeat_is_no_duplicate_only_if_it_keeps_the_idempotency_key_of_its_route() 
         .assert_ends(1, &["flow/duplicate"]);
 }
 
+/// The odd inputs 4, 6, 8 and 10 have a number in `id`, a number in `note`, no `id` and no `note`.
+fn with_odd_inputs() -> String {
+    let fields = r#"fields = { id = "o-{n}", note = "x" }"#;
+    SCENARIO.replace(r#"fields = { id = "o-{n}" }"#, fields).replace("[expect]", "odd_inputs = true\n[expect]")
+}
+
 #[test]
 fn a_service_that_stops_at_an_odd_input_fails_and_one_that_skips_it_passes() {
-    let scenario = SCENARIO.replace("[expect]", "odd_inputs = true\n[expect]");
-    run("odd-skipped", &service(""), &scenario).assert_ends(0, &["PASS"]);
-    run("odd-blocks", &service("[[ -n $id ]] || sleep 999"), &scenario)
-        .assert_ends(1, &["The first odd input that is not finished has a number in `id`"]);
-    run("odd-crashes", &service("[[ -n $id ]] || exit 1"), &scenario)
-        .assert_ends(1, &["The first exit followed an input that has a number in `id`"]);
+    run("odd-skipped", &service(""), &with_odd_inputs()).assert_ends(0, &["PASS"]);
+    run("odd-blocks", &service("[[ -n $id ]] || sleep 999"), &with_odd_inputs())
+        .assert_ends(1, &["An input that has a number in `id` (shop-0:4) leads to this", "fix:"]);
+}
+
+#[test]
+fn a_crash_loop_names_the_input_that_fails_alone_and_not_the_last_that_was_sent() {
+    let scenario = with_odd_inputs().replace("\"12s\"", "\"60s\"");
+    let exits_late = service("[[ $frame != *'\"note\":7'* ]] || { sleep 5; echo 'TypeError: note'; exit 1; }");
+    let phrases = [
+        "FAIL: The service app crashes again after each restart",
+        "An input that has a number in `note` (shop-0:6) leads to this",
+        "TypeError: note",
+        "fix: Let the service set such an input aside",
+        "app: POST /charges to payments missing",
+    ];
+    run("odd-crashes", &exits_late, &scenario).assert_ends(1, &phrases);
+}
+
+#[test]
+fn inputs_that_fail_only_together_are_both_named_and_a_failure_without_any_names_none() {
+    run("odd-together", &service("[[ -n $id ]] || (( ++errors < 2 )) || sleep 999"), &with_odd_inputs())
+        .assert_ends(1, &["has a number in `id` (shop-0:4) and one that lacks `id` (shop-0:8) lead to this"]);
+    run("odd-innocent", &service("[[ $id != o-7 ]] || sleep 999"), &with_odd_inputs())
+        .assert_ends(1, &["No odd input was shown to cause this"]);
+}
+
+#[test]
+fn odd_only_selects_the_odd_inputs_and_refuses_an_unknown_source() {
+    let only =
+        |names| with_odd_inputs().replace("odd_inputs = true", &format!("odd_inputs = true\nodd_only = [{names}]"));
+    let blocks = service("[[ -n $id ]] || sleep 999");
+    run("odd-only-others", &blocks, &only("'shop-0:6'")).assert_ends(0, &["PASS"]);
+    run("odd-only-later", &blocks, &only("'shop-0:6', 'shop-0:8'")).assert_ends(1, &["lacks `id` (shop-0:8)"]);
+    run("odd-only-unknown", &blocks, &only("'shop-1:6'")).assert_ends(2, &["unknown source of inputs `shop-1`"]);
+}
+
+/// Acknowledges an input without `note`, which the end of the loop acknowledges too.
+const EARLY_ACK: &str = r"[[ $frame == *note* || -z $id ]] || printf 'ACK\nid:%s\n\n\0' $ack >&3";
+
+#[test]
+fn a_second_acknowledgement_fails_although_the_flow_holds_unless_it_is_allowed() {
+    let phrases = [
+        "FAIL: The service app breaks the broker's protocol",
+        "An input that lacks `note` (shop-0:10) leads to this",
+        "app acknowledged or rejected one delivery twice",
+    ];
+    let scenario = with_odd_inputs().replace("\"3s\"", "\"9s\"");
+    run("acknowledged-twice", &service(EARLY_ACK), &scenario).assert_ends(1, &phrases);
+    let allowed = format!("{scenario}allow = ['program/protocol-error/app']\n");
+    run("acknowledged-twice-allowed", &service(EARLY_ACK), &allowed).assert_ends(0, &["PASS"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_table_prints_the_finding_for_odd_inputs_once_and_stores_its_input_with_the_run() {
+    let crashes = service("[[ -n $id ]] || { echo 'KeyError: id'; exit 1; }");
+    let script = Script::new("odd-table", &crashes, &format!("{SCENARIO}odd_inputs = true\n"));
+    let table = script.run_with(&["sweep", "s.toml", "--crash-points", "--quick"]);
+    table.assert_ends(1, &["STUCK The service app crashes again after each restart", "(shop-0:4)", "fix:"]);
+    assert_eq!(table.text.matches("is in a crash loop").count(), 1, "{}", table.text);
+    let verdict = std::fs::read(script.path("service/runs/crash-points/s/1-odd-inputs/verdict.json")).unwrap();
+    let verdict: serde_json::Value = serde_json::from_slice(&verdict).unwrap();
+    assert_eq!(verdict["odd_inputs"]["inputs"][0]["name"], "shop-0:4");
 }
 
 #[test]

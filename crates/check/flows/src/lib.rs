@@ -26,7 +26,7 @@ pub mod reference;
 mod tests;
 mod verdict;
 
-pub use self::collect::{FinishedRun, Side, ends, workers};
+pub use self::collect::{FinishedRun, Side, ends, odd_input_steps, workers};
 pub use self::fate::{Passage, Timeline};
 pub use self::history::{Contents, Fact, History, PartitionContents, Publish, StoredRecord, fact_of, record_hash};
 pub use self::ids::IdReader;

@@ -5,6 +5,7 @@ pub mod causes;
 mod checks;
 mod flows;
 pub mod guarantees;
+pub mod inputs;
 mod measures;
 pub mod remedies;
 mod run;

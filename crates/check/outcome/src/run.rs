@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::causes::Cause;
 use crate::checks::{CheckKind, CheckRecord, Checks, Conclusion};
+use crate::inputs::InputSearch;
 
 /// The overall result of a run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -258,6 +260,12 @@ pub struct RunRecord {
     /// The counts of the flows that had something to compare.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub flows: Vec<crate::FlowRecord>,
+    /// The causes of violations that belong to no flow, by their signatures.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub causes: BTreeMap<String, Cause>,
+    /// The result of the further runs that remove odd inputs. `None` if none were made.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub odd_inputs: Option<InputSearch>,
     /// The latency from sending a record to a reader's first poll of it, in milliseconds.
     #[serde(default)]
     pub send_to_poll_ms: Percentiles,
@@ -292,7 +300,20 @@ impl RunRecord {
 
     /// The known mistake behind the violation with this signature.
     pub fn mistake(&self, signature: &str) -> Option<&trace::Mistake> {
-        self.flows.iter().find_map(|flow| flow.mistakes.get(signature))
+        let of_flow = self.flows.iter().find_map(|flow| flow.mistakes.get(signature));
+        of_flow.or_else(|| self.causes.get(signature)?.mistake.as_ref())
+    }
+
+    /// The causes of the violation with this signature, that of its example first.
+    pub fn causes_of<'a>(&'a self, signature: &'a str) -> impl Iterator<Item = &'a Cause> {
+        let of_flows = self.flows.iter().filter_map(move |flow| flow.causes.get(signature));
+        of_flows.flatten().chain(self.causes.get(signature))
+    }
+
+    /// The first of [`RunRecord::causes_of`].
+    pub fn first_cause_mut(&mut self, signature: &str) -> Option<&mut Cause> {
+        let of_flow = self.flows.iter_mut().find_map(|flow| flow.causes.get_mut(signature)?.first_mut());
+        of_flow.or_else(|| self.causes.get_mut(signature))
     }
 
     /// One sentence for each entry of [`RunRecord::read_blocked_seconds`].

@@ -61,6 +61,8 @@ impl Component for AllPrograms {
         let log = run.programs().log.borrow();
         (records.indirect_services, records.has_output) = (log.indirect.clone(), !log.lines.is_empty());
         records.likely_cause = refusals::describe_first(&log);
+        records.violations = run.programs().protocol_errors.take();
+        records.odd_inputs = flows::odd_input_steps(&run.state.contents, &run.state.steps.log.borrow());
         let peers = run.state.steps.peers.borrow();
         records.peers =
             peers.iter().map(|(service, peer)| (service.as_str(), harness::topology::service_of(*peer))).collect();

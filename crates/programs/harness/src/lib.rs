@@ -17,6 +17,7 @@ mod node;
 pub mod original;
 mod prepared;
 mod process;
+mod protocol_errors;
 mod readiness;
 mod refusals;
 mod routes;
@@ -79,6 +80,8 @@ pub(crate) struct Programs {
     pub conflicting_queue: RefCell<Option<String>>,
     /// The node whose failure has ended the run.
     failed_node: Cell<Option<Name>>,
+    /// The first protocol error of each service that has made one.
+    protocol_errors: RefCell<Vec<(judge::Finding, outcome::causes::Cause)>>,
     /// The number of refused requests, by stub, fact and status.
     refused_requests: RefCell<Map<(Name, Name, u16), u64>>,
 }

@@ -75,8 +75,6 @@ pub struct Node {
     pub crashes_in_fault: Cell<u32>,
     /// The time at which the program was last started, in nanoseconds.
     pub launched_at: Cell<u64>,
-    /// The change of the last odd input before the first of the crashes in `exits`.
-    pub odd_input_at_crash: RefCell<Option<String>>,
     /// The connections and threads of the node's processes.
     pub growth: Cell<processes::Growth>,
     /// Notified when SIGTERM is sent.
@@ -127,7 +125,6 @@ impl Node {
             exits_without_input: Cell::default(),
             crashes_in_fault: Cell::default(),
             launched_at: Cell::default(),
-            odd_input_at_crash: RefCell::default(),
             growth: Cell::default(),
             signalled: Notify::new(),
             written_files: RefCell::default(),
@@ -276,9 +273,6 @@ impl Node {
         if !is_clean || !has_used_network {
             self.last_crash.set(Some(Crash { exit, event, launched_at: self.launched_at.get() }));
             self.exits.borrow_mut().add(self.launched_at.get(), run.world.now_ns());
-            if self.exits.borrow().count() == 1 {
-                self.odd_input_at_crash.replace(run.state.contents.last_odd_input.borrow().clone());
-            }
         }
         if self.exits.borrow().is_loop(has_used_network, run.state.has_had_faults.get()) {
             let circumstance = match run.plan.has_cluster() {
@@ -330,10 +324,7 @@ impl Node {
 
     fn report_crash_loop(&self, run: &RunContext, circumstance: &str) {
         let Crash { exit, event, launched_at } = self.last_crash.get().expect("a crash loop has a crash");
-        let mut exits = format!("{} times {circumstance}, last with {exit}", self.exits.borrow().count());
-        if let Some(change) = &*self.odd_input_at_crash.borrow() {
-            exits += &format!(". The first exit followed an input that {change}");
-        }
+        let exits = format!("{} times {circumstance}, last with {exit}", self.exits.borrow().count());
         let failure = Failure::crash_loop(self.name.as_str(), &exits, launched_at, &run.programs().log.borrow());
         self.fail(run, event, failure);
     }

@@ -15,6 +15,7 @@ use tracer::ConnectionId;
 
 use crate::HasPrograms;
 use crate::node::Node;
+use crate::protocol_errors::ProtocolCheck;
 
 /// The steps that one write, arrival, output or sync completes. No fault can come between them.
 #[derive(Default)]
@@ -45,11 +46,19 @@ pub struct ProcessSteps<'a> {
     node: &'a Node,
     readers: Map<ConnectionId, ConnectionSteps>,
     errors: ErrorSeries,
+    protocol: ProtocolCheck,
 }
 
 impl<'a> ProcessSteps<'a> {
     pub fn new(host: &'a Host, run: &'a RunContext, node: &'a Node) -> ProcessSteps<'a> {
-        ProcessSteps { host, run, node, readers: Map::new(), errors: ErrorSeries::default() }
+        ProcessSteps {
+            host,
+            run,
+            node,
+            readers: Map::new(),
+            errors: ErrorSeries::default(),
+            protocol: ProtocolCheck::default(),
+        }
     }
 
     fn connection(&mut self, id: ConnectionId, connections: &Connections) -> Option<&mut ConnectionSteps> {
@@ -220,6 +229,7 @@ impl<'a> ProcessSteps<'a> {
                 let occurrence = (time, connection.map(|(_, peer)| peer));
                 all.counts.borrow_mut().add(&self.node.program.service, &step, is_received, timeout_ms, occurrence);
             }
+            self.protocol.on_step(self.run, self.node, &step);
             if plan.keeps_contents() {
                 let (event, node, process) = (world.last_event(), self.node.name, self.host.started());
                 let connection = connection.map(|(id, peer)| (id.0, peer));

@@ -10,6 +10,7 @@ use trace::Name;
 use crate::client::SharedClient;
 use crate::labels::Mode;
 use crate::name::StepName;
+use crate::protocol_errors::ProtocolError;
 use crate::refusal::Refusal;
 
 /// The part that a step has in the work on a message.
@@ -104,6 +105,10 @@ pub struct Step {
     pub cannot_fail: bool,
     /// The `code` with which that fault closes the step's connection as an operator does, if the protocol has one.
     pub close_code: Option<u16>,
+    /// The tag, or the hash of the id, by which a delivery is settled, in a protocol that forbids settling it twice.
+    pub delivery_key: Option<u64>,
+    /// The error that the step is or reports, as far as its own connection shows. [`Deliveries`](crate::Deliveries) decides.
+    pub protocol_error: Option<ProtocolError>,
 }
 
 impl Step {
@@ -120,6 +125,8 @@ impl Step {
             second_code: None,
             cannot_fail: false,
             close_code: None,
+            delivery_key: None,
+            protocol_error: None,
         }
     }
 

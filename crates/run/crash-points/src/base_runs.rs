@@ -20,7 +20,7 @@ use crate::cost::Cost;
 use crate::explore::{Executor, Search};
 use crate::faults::is_delivery;
 use crate::plans;
-use crate::runs::Run;
+use crate::runs::{ODD_INPUTS_LABEL, Run};
 
 const INPUTS_BEFORE_RESTART: usize = 4;
 
@@ -150,7 +150,7 @@ impl Search<'_> {
 
     pub(super) fn try_odd_inputs(&mut self, executor: &mut Executor<'_>, base_runs: &BaseRuns) -> Result<(), CliError> {
         let plan = plans::with_odd_inputs(&base_runs.as_written[0].plan);
-        self.try_other_inputs(executor, plan, "odd", "Set an input that cannot be read aside, and go on")
+        self.try_other_inputs(executor, plan, ("odd", ODD_INPUTS_LABEL), None)
     }
 
     pub(super) fn try_many_inputs(
@@ -159,7 +159,7 @@ impl Search<'_> {
         base_runs: &BaseRuns,
     ) -> Result<(), CliError> {
         let plan = plans::with_many_inputs(&base_runs.as_written[0].plan, &self.runs.plan);
-        self.try_other_inputs(executor, plan, "many", "`max_growth` asks for this run")
+        self.try_other_inputs(executor, plan, ("many", "many-inputs"), Some("`max_growth` asks for this run"))
     }
 
     /// Makes a run that has no fault, but inputs of another `kind`. Like the other whole runs, it is selected by the failure `late`.
@@ -167,23 +167,17 @@ impl Search<'_> {
         &mut self,
         executor: &mut Executor<'_>,
         plan: Option<Plan>,
-        kind: &str,
-        help: &str,
+        (kind, label): (&str, &str),
+        help: Option<&str>,
     ) -> Result<(), CliError> {
         let filter = &self.runs.options.filter;
         let Some(plan) = plan.filter(|_| filter.has_failure(Failure::Late) && filter.step.is_empty()) else {
             return Ok(());
         };
         let subject = format!("{kind} inputs");
-        let cell = (
-            whole_run(
-                &plan.programs().next().expect("crash points need a program").service,
-                &format!("{subject} without a fault"),
-            ),
-            Failure::Error,
-        );
+        let cell = (other_inputs_row(&plan, kind), Failure::Error);
         let (jobs, problem) = ([(plan, Load::Single)], format!("the scenario does not pass with {subject}"));
-        let Some(runs) = self.run_all(executor, &jobs, &format!("{kind}-inputs"))? else { return Ok(()) };
+        let Some(runs) = self.run_all(executor, &jobs, label)? else { return Ok(()) };
         if self.require_pass(&jobs, &runs, cell, subject, &problem, help) == WholeRun::Failed {
             self.runs.options.limits.on_failure();
         }
@@ -203,7 +197,7 @@ impl Search<'_> {
         let (problem, help) =
             (format!("two instances of {service} do not pass even without a fault"), row.single_instance_help());
         let subject = format!("two instances of {service}");
-        match self.require_pass(&jobs, &runs, (row, Failure::Rebalance), subject.clone(), &problem, &help) {
+        match self.require_pass(&jobs, &runs, (row, Failure::Rebalance), subject.clone(), &problem, Some(&help)) {
             WholeRun::Passed => return Ok(Some(base_runs_of(jobs, runs))),
             WholeRun::Failed => self.runs.options.limits.on_failure(),
             WholeRun::Known => self.leave_out(&subject),
@@ -231,7 +225,7 @@ impl Search<'_> {
         let cell = (whole_run(service, "a restart between two inputs"), Failure::Sigterm);
         let help = "The steps of its start were not tried";
         let subject = format!("a restart of {service}");
-        match self.require_pass(&jobs, &runs, cell, subject.clone(), &problem, help) {
+        match self.require_pass(&jobs, &runs, cell, subject.clone(), &problem, Some(help)) {
             WholeRun::Passed => return Ok(base_runs_of(jobs, runs).pop()),
             WholeRun::Known => self.leave_out(&subject),
             WholeRun::Failed | WholeRun::Incomplete => {}
@@ -244,6 +238,7 @@ impl Search<'_> {
     }
 
     /// The first run that has not passed gives a check with its result, and if it has failed also a cell, so that it is a finding.
+    /// Without `help`, such a finding stands alone.
     fn require_pass(
         &mut self,
         jobs: &[(Plan, Load)],
@@ -251,7 +246,7 @@ impl Search<'_> {
         (mut row, failure): (Row, Failure),
         subject: String,
         problem: &str,
-        help: &str,
+        help: Option<&str>,
     ) -> WholeRun {
         let saved =
             jobs.iter().zip(runs).find_map(|((_, load), run)| Some((*load, &run.report, run.directory.as_ref()?)));
@@ -272,12 +267,16 @@ impl Search<'_> {
             if is_known {
                 return WholeRun::Known;
             }
+            if help.is_none() {
+                return WholeRun::Failed;
+            }
         }
         let cause = record.checks.decisive().expect("the run did not pass");
         let mut check = CheckRecord::held(CheckKind::Sweep, subject);
         check.result = cause.result;
         check.reason =
-            format!("{problem}: {}. The run is in {}. {help}", cause.reason.trim_end_matches('.'), directory.display());
+            format!("{problem}: {}. The run is in {}", cause.reason.trim_end_matches('.'), directory.display());
+        check.reason.extend(help.map(|help| format!(". {help}")));
         self.table.checks.add(check);
         if record.conclusion() >= Conclusion::Fail { WholeRun::Failed } else { WholeRun::Incomplete }
     }
@@ -311,6 +310,12 @@ impl Search<'_> {
         runs.iter().flatten().for_each(|run| self.warnings.merge(&AllWarnings::of(&run.report)));
         Ok(Some(runs?).filter(|runs| runs.len() == jobs.len()))
     }
+}
+
+/// The row of the run with inputs of another `kind`.
+pub(crate) fn other_inputs_row(plan: &Plan, kind: &str) -> Row {
+    let program = plan.programs().next().expect("crash points need a program");
+    whole_run(&program.service, &format!("{kind} inputs without a fault"))
 }
 
 fn whole_run(service: &str, description: &str) -> Row {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use outcome::Conclusion;
 use plan::Plan;
 use results::Key;
-use results::crash_points::{Accepted, FailedTrial, Failure, Outcome, Row};
+use results::crash_points::{Accepted, FailedTrial, Failure, Load, Outcome, Row};
 use runner::directory::{Draft, Location, source_of};
 use runner::error::CliError;
 use runner::resume::{key_of, key_of_plan};
@@ -18,12 +18,15 @@ use sim::retries::Retry;
 use strings::fnv;
 
 use crate::base_run::{BaseRun, Position};
+use crate::base_runs::other_inputs_row;
 use crate::cost::Cost;
 use crate::filter::Filter;
 use crate::journal::{CellResult, Recovery};
 
 /// The length at which the step in the name of a run's folder is cut.
 const MAX_SLUG_LENGTH: usize = 40;
+/// The label of the run with odd inputs.
+pub const ODD_INPUTS_LABEL: &str = "odd-inputs";
 
 /// The limits and the folder of a crash-point sweep.
 pub struct Options<'a> {
@@ -157,9 +160,12 @@ impl Runs<'_> {
             is_tentative: time_limit.is_some(),
             ..Job::new(plan, time_limit.unwrap_or(self.options.timeout))
         };
-        let report = worker.run_with_progress(&job, on_progress)?;
+        let mut report = worker.run_with_progress(&job, on_progress)?;
         if job.is_tentative && report.has_timed_out() {
             return Ok(Run { report, directory: None });
+        }
+        if label == ODD_INPUTS_LABEL && self.is_new_with_odd_inputs(&report) {
+            fixes::find_inputs(worker, &job, &mut report);
         }
         let draft = draft.into_inner().expect("the lock is not poisoned");
         // Only these retries are runs of another plan. Confirmations depend on the cache, which must not change a table.
@@ -173,6 +179,18 @@ impl Runs<'_> {
             None => new_draft()?.save(plan, &report, &location)?,
         };
         Ok(Run { report, directory: Some(location.directory) })
+    }
+
+    /// Whether the run with odd inputs has a violation that is not accepted.
+    fn is_new_with_odd_inputs(&self, report: &Report) -> bool {
+        let (row, record) = (other_inputs_row(&self.plan, "odd"), &report.outcome.record);
+        if record.conclusion() != Conclusion::Fail {
+            return false;
+        }
+        let outcome = Outcome::of(record, &[]);
+        let mut trial = FailedTrial::new(record, None, outcome, &row.service, Load::Single, PathBuf::new());
+        trial.apply(&row.cell_name(Failure::Error), &self.accepted, &self.plan.expect.allow);
+        trial.is_new()
     }
 
     /// Runs the plans of a cell. Another load may show another cause, so only `--fail-fast` ends the cell at a failure.

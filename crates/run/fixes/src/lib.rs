@@ -7,6 +7,7 @@
 
 mod candidate;
 mod code;
+mod inputs;
 mod kafka;
 mod queue;
 mod source_line;
@@ -17,9 +18,10 @@ use std::time::Duration;
 use outcome::Conclusion;
 use plan::Plan;
 use results::explanation::{longest_wait, subject_of, worst_violation};
-use runner::{Report, Worker};
+use runner::{Job, Report, Worker};
 
 pub use self::code::{add_code, add_setting, find_code};
+pub use self::inputs::find_inputs;
 pub use self::trial::try_settings;
 
 /// The number of further runs for one cause.
@@ -30,6 +32,11 @@ pub type Source<'a> = (&'a str, &'a str);
 
 /// Completes the explanation of a run that has failed.
 pub fn complete(worker: &mut Worker, plan: &Plan, report: &mut Report, source: Option<Source<'_>>, timeout: Duration) {
+    add_cause(worker, plan, report, source, timeout);
+    find_inputs(worker, &Job::new(plan, timeout), report);
+}
+
+fn add_cause(worker: &mut Worker, plan: &Plan, report: &mut Report, source: Option<Source<'_>>, timeout: Duration) {
     let Report { outcome: sim::Outcome { record, story, .. }, explanation: Some(explanation), .. } = report else {
         return;
     };
@@ -37,8 +44,10 @@ pub fn complete(worker: &mut Worker, plan: &Plan, report: &mut Report, source: O
     if record.conclusion() != Conclusion::Fail || plan.original.is_selected() {
         return;
     }
-    let mut causes = record.flows.iter_mut().filter_map(|flow| flow.causes.get_mut(&explanation.signature)).flatten();
-    if let Some(cause) = causes.next().filter(|cause| cause.is_identified() || cause.diagnosis.is_some()) {
+    if let Some(cause) = record
+        .first_cause_mut(&explanation.signature)
+        .filter(|cause| cause.is_identified() || cause.diagnosis.is_some())
+    {
         add_code(worker, plan, cause, timeout);
         *explanation = std::mem::take(explanation).with_cause(cause);
         return;

@@ -42,6 +42,9 @@ pub struct Outcome {
     pub inventory: Option<flows::inventory::Inventory>,
     /// `None` unless the run has reached the moment of its request's inspection.
     pub inspected: Option<stacks::Inspected>,
+    /// The inputs that `phases.odd_inputs` can change, in the order of time.
+    #[serde(default)]
+    pub odd_inputs: Vec<outcome::inputs::OddInput>,
     /// The reason for each attempt after the first.
     #[serde(skip)]
     pub retries: Vec<Retry>,
@@ -69,6 +72,7 @@ impl Outcome {
         let measures = recording.measures;
         let coverage = recording.results.coverage.take();
         let harmed = std::mem::take(&mut recording.results.harmed);
+        let odd_inputs = std::mem::take(&mut recording.components.odd_inputs);
         let Concluded { mut record, story, counts, services } =
             harness::conclude::conclude(plan, components(plan).subject(), request.variant.as_deref(), recording);
         record.again.clone_from(&request.again);
@@ -83,6 +87,7 @@ impl Outcome {
             measures,
             coverage,
             harmed,
+            odd_inputs,
             events,
             ..Outcome::default()
         }

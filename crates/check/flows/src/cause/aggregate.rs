@@ -28,7 +28,7 @@ pub fn explain_uncounted<'a>(inquiry: Inquiry<'a>, case: &'a Case<'a>) -> Option
     let until = delivery.at + 1;
     let trail = run.follow(comparison, &case.id, delivery.at..until);
     let failed = FollowedInput { id: &case.id, group, item, trail, is_unique: false, is_cut_off: false, until };
-    let example = Example { anomaly: case.anomaly, failed, succeeded: None };
+    let example = Example { anomaly: case.anomaly, overwrite: None, failed, succeeded: None };
     let cause = explain_with(inquiry, &example, mistakes::acknowledged_before_aggregate);
     cause.mistake.as_ref()?;
     Some((example, cause))

@@ -23,6 +23,7 @@ pub enum Kind {
     RejectWithoutRequeue,
     NoResubscription,
     RepeatedEffect,
+    OverwrittenResult,
     PausedInstance,
     UnacknowledgedDuplicate,
     OvertakenOutput,
@@ -133,7 +134,7 @@ impl Kind {
             Kind::ExitWithoutFlush => "no-flush-on-sigterm",
             Kind::RejectWithoutRequeue => "rejecting-after-a-temporary-error",
             Kind::NoResubscription => "no-reconnection-or-resubscription",
-            Kind::RepeatedEffect => "work-that-is-not-idempotent",
+            Kind::RepeatedEffect | Kind::OverwrittenResult => "work-that-is-not-idempotent",
             Kind::PausedInstance => "a-lock-that-expires",
             Kind::UnacknowledgedDuplicate => "a-duplicate-that-is-never-acknowledged",
             Kind::OvertakenOutput => "retrying-out-of-order",
@@ -191,6 +192,9 @@ impl Kind {
                  library retries by itself, look for a newer version."
             }
             Kind::RepeatedEffect => &format!("Any input may come twice. {}", context.against_repeats()),
+            Kind::OverwrittenResult => {
+                "Any input may come twice. If its result is there already, leave that as it is, and finish the input."
+            }
             Kind::PausedInstance => {
                 let refuse = "Let the receiver refuse the second write, by a unique key or a fencing token.";
                 let remedy = if context.has_rows() { refuse } else { AT_LEAST_ONCE };

@@ -5,7 +5,7 @@ use steps::Role;
 
 use super::diagnosis::{Diagnosis, has_effect};
 use crate::evidence::Hop;
-use crate::fate::Anomaly;
+use crate::fate::{Anomaly, Overwrite};
 use crate::history::Change;
 
 /// The step at which a failed input first differs from one that succeeded.
@@ -40,6 +40,12 @@ pub fn find<'a>(diagnosis: &Diagnosis<'a>, anomaly: Anomaly) -> Option<Decisive<
             Decisive { hop: missing, is_repeated: false, result: result_without_attempt(diagnosis, missing).to_owned() }
         }
     })
+}
+
+/// The write with which a later delivery has changed the input's row.
+pub fn overwriting<'a>(diagnosis: &Diagnosis<'a>, overwrite: &Overwrite) -> Option<Decisive<'a>> {
+    let hop = diagnosis.trail.hops().find(|hop| hop.index == overwrite.index)?;
+    Some(Decisive { hop, is_repeated: true, result: "overwrites the result".to_owned() })
 }
 
 /// The last output that the failed input has more often than once, and more often than the input that succeeded.

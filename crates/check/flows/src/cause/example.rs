@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::evidence::{Evidence, Trail};
-use crate::fate::{Anomaly, Case};
+use crate::fate::{Anomaly, Case, Overwrite};
 use crate::history::FaultSpan;
 use crate::item::Item;
 use crate::matching::{Comparison, Group};
@@ -16,6 +16,8 @@ const MAX_TEXT_CHARS: usize = 200;
 /// The input of a case, and the nearest one that succeeded.
 pub struct Example<'a> {
     pub anomaly: Anomaly,
+    /// See [`Case::overwrite`].
+    pub overwrite: Option<&'a Overwrite>,
     pub failed: FollowedInput<'a>,
     pub succeeded: Option<FollowedInput<'a>>,
 }
@@ -44,7 +46,7 @@ impl<'a> Example<'a> {
         }
         let failed = FollowedInput::new(run, comparison, &case.id, item);
         let succeeded = choose_success(run, comparison, &failed);
-        Example { anomaly: case.anomaly, failed, succeeded }
+        Example { anomaly: case.anomaly, overwrite: case.overwrite.as_ref(), failed, succeeded }
     }
 }
 

@@ -52,11 +52,11 @@ fn diagnose<'a>(inquiry: Inquiry<'a>, example: &'a Example<'a>, no_trail: &'a Tr
 pub fn explain(inquiry: Inquiry<'_>, example: &Example<'_>) -> Cause {
     let failed = &example.failed;
     let may_prove = inquiry.may_accuse && failed.is_unique && !failed.is_cut_off;
-    explain_with(
-        inquiry,
-        example,
-        |diagnosis| if may_prove { mistakes::find(diagnosis, example.anomaly) } else { None },
-    )
+    explain_with(inquiry, example, |diagnosis| match example.overwrite {
+        _ if !may_prove => None,
+        Some(overwrite) => Some(mistakes::overwritten_result(overwrite)),
+        None => mistakes::find(diagnosis, example.anomaly),
+    })
 }
 
 pub fn explain_with(
@@ -71,7 +71,8 @@ pub fn explain_with(
     let diagnosis = diagnose(inquiry, example, &no_trail);
     let standstill = if anomaly == Anomaly::Unfinished { inquiry.standstill } else { None };
     let mut proof = prove(&diagnosis);
-    let decisive = decisive::find(&diagnosis, anomaly);
+    let overwriting = example.overwrite.and_then(|overwrite| decisive::overwriting(&diagnosis, overwrite));
+    let decisive = overwriting.or_else(|| decisive::find(&diagnosis, anomaly));
 
     let mut cause = named_cause(&diagnosis, anomaly, decisive.as_ref(), proof.as_ref());
     cause.library_bug = libraries::find(&diagnosis, anomaly, standstill.is_some());

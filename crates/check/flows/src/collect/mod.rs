@@ -15,7 +15,7 @@ mod workers;
 pub use self::batches::items_of;
 pub use self::ends::{end, ends, outputs};
 pub use self::inputs::{inputs, other_inputs};
-pub use self::odd::OddInputs;
+pub use self::odd::{OddInputs, odd_input_steps};
 pub use self::run::{FinishedRun, Side};
 pub use self::sources::{SourceInput, decoded, source_inputs, without_response};
 pub use self::workers::workers;

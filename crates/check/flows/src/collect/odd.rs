@@ -1,17 +1,23 @@
-//! Leaves the odd inputs of `phases.odd_inputs` out of flows, since a service may do anything with those.
+//! Leaves the odd inputs of `phases.odd_inputs` out of flows, since a service may do anything with those, and lists the steps
+//! that follow each.
 
+use outcome::inputs::{InputStep, OddInput};
 use plan::Flow;
+use steps::{Log, LoggedStep, Role};
 
 use super::run::FinishedRun;
 use super::sources::{source_inputs, without_response};
+use crate::history::Contents;
 use crate::ids::{FlatFields, IdReader, Owners, flatten, flatten_body, unique_fields};
-use crate::item::{End, Item, Progress};
+use crate::item::{End, Item};
 
-/// The ordinary inputs of a run, and the changes of the odd ones.
+/// The number of steps after an odd input in which two runs are compared.
+const MAX_STEPS: usize = 40;
+
+/// The ordinary inputs of a run, and the contents of the odd ones.
 pub struct OddInputs {
     ordinary: Owners,
-    /// The description of each odd input, by its content.
-    odd: Vec<(FlatFields, String)>,
+    odd: Vec<FlatFields>,
 }
 
 impl OddInputs {
@@ -20,11 +26,10 @@ impl OddInputs {
         if !run.plan.phases.sends_odd_inputs {
             return None;
         }
-        let sent = run.contents.odd_inputs.borrow();
-        let odd = sent.iter().map(|(bytes, description)| (flatten_body(bytes), description.clone())).collect();
+        let odd = run.contents.odd_bodies.borrow().iter().map(|bytes| flatten_body(bytes)).collect();
         let mut inputs = OddInputs { ordinary: Owners::default(), odd };
         let mut ordinary = source_inputs(run);
-        ordinary.retain(|(_, item)| inputs.describe(item).is_none());
+        ordinary.retain(|(_, item)| !inputs.is_odd(item));
         let unique = unique_fields(ordinary.iter().map(|(input, _)| &input.fields));
         for (index, (input, _)) in ordinary.iter().enumerate() {
             for value in unique.iter().filter_map(|name| input.fields.get(name)) {
@@ -34,19 +39,13 @@ impl OddInputs {
         Some(inputs)
     }
 
-    /// The change of an item that is an odd input.
-    fn describe(&self, item: &Item) -> Option<&str> {
-        let content = without_response(&flatten_body(item.value.as_deref().unwrap_or_default()));
-        self.odd.iter().find(|(odd, _)| *odd == content).map(|(_, description)| description.as_str())
+    fn is_odd(&self, item: &Item) -> bool {
+        self.odd.contains(&without_response(&flatten_body(item.value.as_deref().unwrap_or_default())))
     }
 
-    /// Removes the odd inputs from a flow, with the items that stem from them. Returns the change of the first one that its service has
-    /// not finished.
-    pub fn remove(&self, flow: &Flow, inputs: &mut End, outputs: &mut [End]) -> Option<String> {
-        let is_unfinished = |item: &&Item| matches!(item.progress, Progress::Pending | Progress::Unsubscribed(..));
-        let unfinished =
-            inputs.items.iter().filter(is_unfinished).find_map(|item| self.describe(item)).map(str::to_owned);
-        inputs.items.retain(|item| self.describe(item).is_none());
+    /// Removes the odd inputs from a flow, with the items that stem from them.
+    pub fn remove(&self, flow: &Flow, inputs: &mut End, outputs: &mut [End]) {
+        inputs.items.retain(|item| !self.is_odd(item));
         // Rows that only a counter links to their inputs cannot be told apart.
         let is_ordinary = |item: &Item| !self.ordinary.of(&flatten(item)).is_empty();
         if inputs.items.iter().any(is_ordinary) {
@@ -58,6 +57,23 @@ impl OddInputs {
             let reader = IdReader::new(flow.part(1 + index));
             end.items.retain(|output| reader.ids(output).is_ok());
         }
-        unfinished
     }
+}
+
+/// The inputs that `phases.odd_inputs` can change, each with the steps that follow it.
+pub fn odd_input_steps(contents: &Contents, log: &Log) -> Vec<OddInput> {
+    let describe = |LoggedStep { step, node, is_received, .. }: &LoggedStep| {
+        let has_error = step.role == Role::Error || (step.role == Role::Control && *is_received);
+        InputStep {
+            label: format!("{}: {}", judge::service_of(*node), step.name),
+            error: if has_error { step.detail.clone() } else { String::new() },
+            is_input: step.role == Role::Input,
+        }
+    };
+    let mut inputs = contents.odd_inputs.borrow().clone();
+    for input in &mut inputs {
+        let later = log.steps[log.steps.partition_point(|logged| logged.at < input.at)..].iter();
+        input.steps = later.filter(|logged| logged.step.role != Role::Response).take(MAX_STEPS).map(describe).collect();
+    }
+    inputs
 }

@@ -4,7 +4,7 @@ use plan::matching::ValueCheck;
 
 use super::description::{Description, Detail};
 use super::phrases::{quote, stored};
-use crate::fate::{Case, LastEffect, Sign};
+use crate::fate::{Case, LastEffect, Overwrite, Sign};
 use crate::ids::values;
 use crate::item::Stamp;
 use crate::matching::Mismatch;
@@ -17,7 +17,12 @@ pub fn last_effect(description: &Description<'_>, case: &Case<'_>) -> Detail {
         clauses.push(mismatch_clause(mismatch));
         evidence.push(mismatch.output.stored);
     }
-    if let Some(effect) = &case.last_effect {
+    if let Some(Overwrite { service, step, stamp, finished, .. }) = &case.overwrite {
+        clauses.push(format!(
+            "it had the usual row at {finished}, until {service} got it again and sent `{step}` at {stamp}"
+        ));
+        evidence.extend([*finished, *stamp]);
+    } else if let Some(effect) = &case.last_effect {
         clauses.push(effect_clause(effect));
         evidence.push(effect.stamp);
     }

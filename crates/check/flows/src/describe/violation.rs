@@ -22,7 +22,7 @@ pub struct Violation<'a> {
     pub harm: FlowHarm,
     /// The events that prove the example, in the order of time. The last is the cause.
     pub evidence: Vec<Stamp>,
-    /// The first case, or that of the largest group of missing outputs.
+    /// The first case whose row was overwritten, or else the first case, or that of the largest group of missing outputs.
     pub example: &'a Case<'a>,
 }
 
@@ -34,8 +34,12 @@ pub fn violation<'a>(description: &Description<'a>, cases: &'a [Case<'a>]) -> Vi
         groups = group_by_fault(cases, description.faults, description.timeline);
     }
     let largest = groups.iter().min_by_key(|group| Reverse(group.cases.len()));
-    let example = &largest.map_or(cases, |group| group.cases)[0];
+    let overwritten = cases.iter().find(|case| case.overwrite.is_some());
+    let example = overwritten.unwrap_or(&largest.map_or(cases, |group| group.cases)[0]);
     let mut harm = harm(description, anomaly, cases.len());
+    if overwritten.is_some() {
+        harm.advice = None;
+    }
     if let Some((headline, detail)) = aggregate::deviation(description, example, cases.len()) {
         let text = format!("{headline}. {detail}");
         harm.headline = headline;

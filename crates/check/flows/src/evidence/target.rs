@@ -65,6 +65,12 @@ impl Target {
         }
     }
 
+    /// Whether the outputs may be rows of this table, or of these keys.
+    pub fn reads(&self, (peer, table): (Name, &str)) -> bool {
+        let Target::Rows { server, text, .. } = self else { return false };
+        peer == *server && (text.is_empty() || text.contains(&table.trim_end_matches('*').to_lowercase()))
+    }
+
     /// The noun for one output: `invoice` for the topic `invoices`.
     pub fn noun(&self) -> String {
         match self {

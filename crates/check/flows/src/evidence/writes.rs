@@ -9,6 +9,8 @@ use crate::item::Stamp;
 
 /// A write that has succeeded, or lacks only its response.
 pub struct Write<'a> {
+    /// The step's index in the log.
+    pub index: usize,
     pub name: &'a StepName,
     pub service: &'static str,
     /// The statement or the body of each request in the step.
@@ -31,6 +33,7 @@ impl<'a> Evidence<'a> {
             }
             let table = hop.name().object().unwrap_or_default();
             writes.push(Write {
+                index: hop.index,
                 name: hop.name(),
                 service: hop.service(),
                 contents: hop.items.iter().copied().map(|item| &*item.content).collect(),
@@ -40,6 +43,19 @@ impl<'a> Evidence<'a> {
             });
         }
         writes
+    }
+
+    /// The indexes in the log from which a service works on a later delivery of an input. A delivery may wait in the client until
+    /// the earlier one is acknowledged, so that step is listed too.
+    pub fn starts_of_repeats(&self, id: &[u8], service: &str) -> Vec<usize> {
+        let trail = trail_with_relay(&self.log.steps, self.id(id), &[], &(0..u64::MAX));
+        let mut starts = Vec::new();
+        for input in trail.hops_of(service).filter(|hop| hop.role() == Role::Input) {
+            let Some(earlier) = trail.hops_like(input).rfind(|hop| hop.index < input.index) else { continue };
+            starts.push(input.index);
+            starts.extend(trail.cover(earlier, Role::Acknowledge).map(|ack| ack.index.max(input.index)));
+        }
+        starts
     }
 
     /// Whether a service has synced a file between getting an input and finishing it, as for an inbox in SQLite. Files are not read, so the

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use plan::Times;
 
+use super::overwrite::Overwrite;
 use crate::item::{Item, Stamp};
 
 /// A way in which a flow is violated, in the order of reports.
@@ -46,6 +47,8 @@ pub struct Case<'a> {
     pub item: &'a Item,
     /// The evidence for an anomaly that `follow` has found.
     pub last_effect: Option<LastEffect>,
+    /// The write that has changed the input's row after the input was finished.
+    pub overwrite: Option<Overwrite>,
     /// Whether a server, a topic or a queue still has the input, so that it may yet be finished.
     pub is_stored: bool,
 }
@@ -74,7 +77,7 @@ pub enum Sign {
 
 impl<'a> Case<'a> {
     pub fn new(anomaly: Anomaly, id: &Bytes, item: &'a Item) -> Case<'a> {
-        Case { anomaly, id: id.clone(), item, last_effect: None, is_stored: false }
+        Case { anomaly, id: id.clone(), item, last_effect: None, overwrite: None, is_stored: false }
     }
 }
 

@@ -59,6 +59,11 @@ impl<'a> Effect<'a> {
         self.wording.is_superset(usual) && self.wording.difference(usual).all(is_chance)
     }
 
+    /// Whether both have the same name and the same words.
+    pub fn is_like(&self, other: &Effect<'a>) -> bool {
+        self.name == other.name && self.has_wording(&other.wording)
+    }
+
     pub fn message(&self) -> Option<&'a Message> {
         match self.source {
             Source::Message(message) => Some(message),
@@ -148,8 +153,17 @@ impl<'a> Usual<'a> {
         None
     }
 
-    fn is_lacking(&self, name: &str, effects: &[Effect<'a>]) -> bool {
-        let own: Vec<&Effect> = effects.iter().filter(|effect| effect.name == name).collect();
+    /// Whether the effects include all usual writes to a table that has any.
+    pub fn is_complete(&self, table: (Name, &str), effects: &[&Effect<'a>]) -> bool {
+        let mut names = self.tables.iter().filter(|(_, own)| **own == table).map(|(name, _)| name).peekable();
+        names.peek().is_some() && names.all(|name| !self.is_lacking(name, effects.iter().copied()))
+    }
+
+    fn is_lacking<'e>(&self, name: &str, effects: impl IntoIterator<Item = &'e Effect<'a>>) -> bool
+    where
+        'a: 'e,
+    {
+        let own: Vec<&Effect> = effects.into_iter().filter(|effect| effect.name == name).collect();
         own.is_empty() || self.wordings[name].iter().flatten().any(|usual| !own.iter().any(|it| it.has_wording(usual)))
     }
 }

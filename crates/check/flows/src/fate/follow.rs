@@ -10,6 +10,7 @@ use plan::{Flow, FlowEnd};
 
 use super::anomaly::{Anomaly, Case, LastEffect, Sign};
 use super::effects::{Effect, Source, Usual};
+use super::overwrite;
 use crate::evidence::Evidence;
 use crate::history::FaultSpan;
 use crate::ids::{is_copy, words_of};
@@ -61,7 +62,7 @@ impl<'a> Follower<'a> {
             } else if index < MAX_FOLLOWED {
                 let usual =
                     usual_by_kind.entry(words_of(case.item)).or_insert_with(|| self.usual(comparison, case.item));
-                self.find_detour(case, usual)
+                self.find_detour(case, group, usual)
             } else {
                 None
             };
@@ -95,12 +96,21 @@ impl<'a> Follower<'a> {
         None
     }
 
-    /// Also notes in the case whether its input is still stored.
-    fn find_detour<'c: 'a>(&self, case: &mut Case<'c>, usual: &Usual<'a>) -> Option<Detour> {
+    /// Also notes in the case whether its input is still stored, and whether its row was overwritten.
+    fn find_detour<'c: 'a>(&self, case: &mut Case<'c>, group: &Group<'c>, usual: &Usual<'a>) -> Option<Detour> {
         let effects = self.effects(&case.id, case.item, case.anomaly == Anomaly::DeadLettered);
         let mut detour = self.find_copy(case.item, &effects, usual);
         if detour.is_none() && case.anomaly == Anomaly::Missing {
             detour = find_other_path(case.item, &effects, usual).or_else(|| find_unfinished_row(&effects, usual));
+        }
+        let has_other_ending = match &detour {
+            Some(detour) => detour.anomaly == Anomaly::EndedOtherwise,
+            None => !group.mismatches.is_empty(),
+        };
+        if let Some(evidence) = self.evidence
+            && has_other_ending
+        {
+            case.overwrite = overwrite::find(evidence, &case.id, &effects, usual);
         }
         case.is_stored = detour.is_some()
             || effects.iter().any(|effect| effect.table().is_some())

@@ -8,6 +8,7 @@ mod count;
 mod effects;
 mod follow;
 mod order;
+mod overwrite;
 mod timeline;
 
 pub use self::anomaly::{Anomaly, Case, LastEffect, Sign};
@@ -15,4 +16,5 @@ pub use self::cases::{duplicates_without_input, find_cases};
 pub use self::count::count;
 pub use self::follow::{Detours, Follower};
 pub use self::order::{Inversion, find_inversions};
+pub use self::overwrite::Overwrite;
 pub use self::timeline::{Passage, Timeline};

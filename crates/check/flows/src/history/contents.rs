@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
+use outcome::inputs::OddInput;
 use plan::Plan;
 use trace::{EventId, Name, Partition};
 
@@ -63,10 +64,10 @@ pub struct PartitionContents {
 pub struct Contents {
     /// The [`record_hash`] of each record or request to which `repeat-input` has given the content of the one before it.
     pub copies: RefCell<BTreeSet<u64>>,
-    /// The change of each odd input, by the bytes that were sent.
-    pub odd_inputs: RefCell<BTreeMap<Bytes, String>>,
-    /// The change of the latest odd input.
-    pub last_odd_input: RefCell<Option<String>>,
+    /// The inputs that `phases.odd_inputs` can change, in the order of time and without their steps.
+    pub odd_inputs: RefCell<Vec<OddInput>>,
+    /// The bytes that were sent for those that it has changed.
+    pub odd_bodies: RefCell<BTreeSet<Bytes>>,
     /// The attempts to publish, by the message's id in events.
     pub publishes: RefCell<BTreeMap<u64, Vec<Publish>>>,
     /// The queues that programs have declared with a dead-letter exchange, through which a message may return.
@@ -100,16 +101,6 @@ impl Contents {
     #[inline]
     pub fn original_of(&self, node: Name, number: u64) -> u64 {
         number - u64::from(!self.copies.borrow().is_empty() && self.is_copy(record_hash(node, number)))
-    }
-
-    /// Returns and notes the odd form of a source's input, unless that input stays as it is.
-    pub fn make_odd(&self, body: &[u8], number: u64) -> Option<Vec<u8>> {
-        let formats::OddInput { bytes, description } = formats::OddInput::of(body, number)?;
-        let is_new = self.odd_inputs.borrow_mut().insert(bytes.clone().into(), description.clone()).is_none();
-        if is_new {
-            self.last_odd_input.replace(Some(description));
-        }
-        Some(bytes)
     }
 
     /// Reports the final read of a partition, in place of any earlier report.

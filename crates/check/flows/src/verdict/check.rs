@@ -50,13 +50,10 @@ fn check_flows(run: &FinishedRun<'_>) -> Vec<FlowResult> {
         let circumstances = Circumstances::new(run, flow, detours.clone());
         let mut inputs = collect::inputs(run, flow);
         let mut outputs = collect::outputs(run, flow);
-        let unfinished_odd_input = odd_inputs.as_ref().and_then(|odd| odd.remove(flow, &mut inputs, &mut outputs));
-        let mut result = judge(flow, &inputs, &outputs, &circumstances);
-        if let Some(change) = unfinished_odd_input {
-            for finding in &mut result.findings {
-                finding.summary.push_str(&format!(". The first odd input that is not finished {change}"));
-            }
+        if let Some(odd) = &odd_inputs {
+            odd.remove(flow, &mut inputs, &mut outputs);
         }
+        let mut result = judge(flow, &inputs, &outputs, &circumstances);
         detours.append(&mut result.detours);
         results.push(result);
     }

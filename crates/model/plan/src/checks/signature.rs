@@ -58,7 +58,7 @@ impl<'a> Signature<'a> {
     pub fn consequence(self) -> Consequence {
         match (self.oracle(), self.kind()) {
             ("flow", "missing" | "skipped" | "dropped" | "lost") => Consequence::Lost,
-            ("program", "grows") => Consequence::Wrong,
+            ("program", "grows" | "protocol-error") => Consequence::Wrong,
             ("flow", "dead-lettered" | "parked") => Consequence::Parked,
             ("flow", "ended-otherwise") => Consequence::EndedOtherwise,
             (oracle, _) if oracle.starts_with("lost-") => Consequence::Lost,

@@ -152,7 +152,7 @@ impl Plan {
             inputs_resume: None,
             inputs_stop: None,
             warmups: None,
-            ..self.phases
+            ..self.phases.clone()
         };
     }
 

@@ -19,6 +19,7 @@ impl Plan {
         plan.learning = Some(Learning::Inputs);
         plan.phases.ends_early = false;
         plan.phases.sends_odd_inputs = false;
+        plan.phases.odd_only = None;
         plan.network.short_reads = false;
 
         let end_of_inputs = Duration::from_nanos(rate.interval().nanos() * u64::from(inputs - 1)).plus(MARGIN);

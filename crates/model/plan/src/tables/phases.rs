@@ -41,6 +41,9 @@ declare_keys! {
         /// With programs: every second of the first inputs is odd. It lacks a field, has a field of another type or a
         /// large value, or does not parse. Flows then judge only the other inputs; default: false.
         ODD_INPUTS("odd_inputs", example = "true"): bool = false => sends_odd_inputs;
+        /// With `odd_inputs`: the only inputs that are changed, each as its node and its `{n}`. A finding names those that
+        /// cause it in this form; default: all.
+        ODD_ONLY("odd_only", example = r#"["shop-0:10"]"#): Option<Vec<String>> = None => odd_only;
         /// With programs: one that starts after a fault waits for the next multiple of this time, and for twice as long
         /// gets each response after at least 30ms, so that similar runs share its boot. Crash points set it; default:
         /// none.

@@ -86,6 +86,8 @@ impl Program {
     pub const STALLED: &'static str = "program/stalled";
     /// The beginning of the signature of a program that repeats a failing request without a pause.
     pub const REQUEST_LOOP: &'static str = "program/request-loop";
+    /// The beginning of the signature of a program that sends what no correct client does.
+    pub const PROTOCOL_ERROR: &'static str = "program/protocol-error";
     /// The default of [`Program::restart`].
     pub const RESTART: Duration = Duration::from_secs(2);
     /// The default of [`Program::grace`], as in Docker.

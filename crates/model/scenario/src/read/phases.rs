@@ -44,6 +44,7 @@ pub(super) fn phases(reader: &mut Reader, root: &mut Table<'_>) -> Phases {
     if phases.sends_odd_inputs {
         require_programs(reader, &table, keys::ODD_INPUTS, "remove this key");
     }
+    check_odd_only(reader, &table, &phases);
     check_times(reader, &table, &phases);
     check_order_of_inputs(reader, &table, &phases);
     check_shared_starts(reader, &table, &phases);
@@ -74,6 +75,26 @@ fn live_core(reader: &mut Reader, table: &mut Table<'_>) -> Core {
     let names = table.optional(settle::CORE, &mut reader.report).unwrap_or_default();
     reader.dialect.check_core(reader, entry.item.span, &names);
     Core::Nodes(names)
+}
+
+fn check_odd_only(reader: &mut Reader, table: &Table<'_>, phases: &Phases) {
+    let Some(names) = &phases.odd_only else { return };
+    if !phases.sends_odd_inputs {
+        let problem = Problem::with_help("`odd_only` needs `odd_inputs = true`", "add that, or remove this key");
+        reader.report.error(table.key_span(keys::ODD_ONLY), problem);
+    }
+    let nodes: Vec<String> = reader.plan.input_sources().flat_map(|source| reader.plan.first_nodes(source)).collect();
+    for name in names {
+        let problem = match name.split_once(':').filter(|(_, number)| number.parse::<u64>().is_ok()) {
+            Some((node, _)) if nodes.iter().any(|known| known == node) => continue,
+            Some((node, _)) => plan::diagnostic::unknown("source of inputs", node, nodes.iter().map(String::as_str)),
+            None => Problem::with_help(
+                format!("`{name}` names no input"),
+                "write its node and its `{n}`, as in \"shop-0:10\"",
+            ),
+        };
+        reader.report.error(table.value_span(keys::ODD_ONLY), problem);
+    }
 }
 
 /// Checks the times within chaos, which only a scenario with programs may have.

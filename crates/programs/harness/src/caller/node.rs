@@ -90,9 +90,8 @@ impl Process {
             host.wall().max(0) as u64,
         );
         let mut request = Request::new(&client.caller, &client.url, &values, &client.session.borrow());
-        if run.plan.phases.sends_odd_inputs
-            && let Some(body) = request.body()
-            && let Some(odd) = run.state.contents.make_odd(body.as_bytes(), original.unwrap_or(call))
+        if let Some(body) = request.body()
+            && let Some(odd) = run.state.make_odd(host.name(), original.unwrap_or(call), body.as_bytes())
         {
             request = request.with_body(&odd);
         }

@@ -15,7 +15,6 @@ pub struct InputRecords {
     first: Option<u64>,
     /// The creation time of each record from `first` on, in milliseconds since 1970.
     times: Vec<u64>,
-    sends_odd_inputs: bool,
 }
 
 impl InputRecords {
@@ -23,7 +22,7 @@ impl InputRecords {
     pub fn new(plan: &Plan, producer: &Producer, instance: u32) -> Option<InputRecords> {
         let generator = Generator::new(plan, producer, instance);
         let generator = generator.unwrap_or_else(|error| panic!("producer {}: {error}", producer.name))?;
-        Some(InputRecords { generator, first: None, times: Vec::new(), sends_odd_inputs: plan.phases.sends_odd_inputs })
+        Some(InputRecords { generator, first: None, times: Vec::new() })
     }
 
     /// Fixes the time of record `n`, unless it has one. Records are created in the order of their numbers.
@@ -47,9 +46,7 @@ impl InputRecords {
                 .set(Abort::BadInput(plan::InputError::new(format!("{node}, record with {{n}} = {n}: {error}"), help)));
             Record::default()
         });
-        if self.sends_odd_inputs
-            && let Some(odd) = state.contents.make_odd(&record.value, n)
-        {
+        if let Some(odd) = state.make_odd(node, n, &record.value) {
             record.value = odd;
         }
         record

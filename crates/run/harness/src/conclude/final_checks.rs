@@ -85,6 +85,7 @@ pub(crate) fn check(
     recovery::add_forgotten_consumer(plan, &mut findings[first_new..]);
     name_allowances(plan, flows, findings);
     explain_backlog(flows, findings);
+    findings.extend(components.findings());
     let is_excused = |missed: &Condition| cluster.is_some_and(|cluster| is_excused(missed, &exemptions, plan, cluster));
     findings.extend(folds.expectations.finish(state.last, state.at, is_excused));
     extensions

@@ -123,6 +123,13 @@ pub fn conclude(plan: &Plan, subject: Subject<'_>, variant: Option<&str>, record
         groups: summary.groups.iter().map(group_record).collect(),
         callers: recording.components.callers.iter().map(|it| (it.name.clone(), it.calls.result().record)).collect(),
         flows: recording.results.flows.iter().filter_map(|flow| flow.record.clone()).collect(),
+        causes: recording
+            .components
+            .violations
+            .iter()
+            .map(|(it, cause)| (it.signature.clone(), cause.clone()))
+            .collect(),
+        odd_inputs: None,
         send_to_poll_ms: percentiles(&summary),
         hops: plan.producers.iter().filter_map(|producer| Some(cluster?.hops(plan, producer))).max().unwrap_or(0),
         marks: recording.results.marks.iter().map(|(mark, count)| ((*mark).to_owned(), *count)).collect(),

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use judge::Finding;
+use outcome::causes::Cause;
+use outcome::inputs::OddInput;
 use outcome::{CheckRecord, Checks, Measures, OriginalRecord, Warning};
 use plan::{Fault, Program};
 use sorted::Map;
@@ -91,6 +93,10 @@ pub struct ComponentRecords {
     pub callers: Vec<CallerHistory>,
     /// For each query that a server has checked, its violation if it returned rows.
     pub queries: Vec<Option<Finding>>,
+    /// The violations that did not end the run, each with its cause.
+    pub violations: Vec<(Finding, Cause)>,
+    /// The inputs that `phases.odd_inputs` can change.
+    pub odd_inputs: Vec<OddInput>,
     /// The services that may leave the use of the brokers to another one.
     pub indirect_services: BTreeSet<String>,
     /// Whether a service has printed a line.
@@ -105,6 +111,13 @@ pub struct ComponentRecords {
     pub unmade_checks: Vec<CheckRecord>,
     /// The components' own warnings.
     pub warnings: Vec<Warning>,
+}
+
+impl ComponentRecords {
+    /// The findings of [`ComponentRecords::violations`].
+    pub(crate) fn findings(&self) -> impl Iterator<Item = Finding> {
+        self.violations.iter().map(|(finding, _)| finding.clone())
+    }
 }
 
 /// The progress of the built-in services.

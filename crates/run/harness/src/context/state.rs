@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use flows::inventory::Inventory;
 use host::{Address, Host, World};
+use outcome::inputs::OddInput;
 use plan::Plan;
 use sorted::{Map, Set};
 use tokio::sync::{Notify, SetOnce};
@@ -31,6 +32,8 @@ pub type SharedState = Rc<RunState>;
 /// State that the services and the harness share, and that survives process restarts.
 #[derive(Default)]
 pub struct RunState {
+    /// `None` in a run without odd inputs.
+    odd_inputs: Option<OddInputs>,
     /// Set once the topics or queues exist. Services wait for it.
     pub topics_ready: Cell<Option<EventId>>,
     /// The last error of creating the topics or queues, cleared on success.
@@ -82,6 +85,13 @@ pub struct RunState {
     of_components: OnceCell<Box<dyn Any>>,
 }
 
+/// The settings of `phases.odd_inputs`.
+struct OddInputs {
+    /// The source of the run's time, which a node's clock does not show.
+    world: World,
+    only: Option<Vec<String>>,
+}
+
 /// The steps of all services of a run.
 #[derive(Default)]
 pub struct Steps {
@@ -99,9 +109,30 @@ pub struct Steps {
 
 impl RunState {
     pub(super) fn new(world: &World, plan: &Plan) -> RunState {
-        let state = RunState { bursts: BurstProgress::new(world, plan), ..RunState::default() };
+        let odd_inputs = plan
+            .phases
+            .sends_odd_inputs
+            .then(|| OddInputs { world: world.clone(), only: plan.phases.odd_only.clone() });
+        let state = RunState { bursts: BurstProgress::new(world, plan), odd_inputs, ..RunState::default() };
         state.contents.schemas.replace(formats::Registry::new(plan));
         state
+    }
+
+    /// Returns and notes the odd form of a node's input with this number, unless that input stays as it is.
+    pub fn make_odd(&self, node: Name, number: u64, body: &[u8]) -> Option<Vec<u8>> {
+        let OddInputs { world, only } = self.odd_inputs.as_ref()?;
+        let formats::OddInput { bytes, description: change } = formats::OddInput::of(body, number)?;
+        let name = format!("{node}:{number}");
+        let is_selected = only.as_ref().is_none_or(|names| names.contains(&name));
+        let mut inputs = self.contents.odd_inputs.borrow_mut();
+        if inputs.iter().all(|known| known.name != name) {
+            inputs.push(OddInput { name, change, at: world.now_ns(), steps: Vec::new() });
+        }
+        if !is_selected {
+            return None;
+        }
+        self.contents.odd_bodies.borrow_mut().insert(bytes.clone().into());
+        Some(bytes)
     }
 
     /// The state that several components share and the harness does not know. The first call creates it.

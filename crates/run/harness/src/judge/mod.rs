@@ -310,10 +310,11 @@ impl Judge {
     }
 
     /// Records a violation that ends the run, in place of [`Judge::finish`]. It explains all others, so it comes first.
-    pub(crate) fn finish_early(&self, finding: Finding) {
-        self.folds().findings.push(finding);
+    pub(crate) fn finish_early(&self, findings: Vec<Finding>) {
+        let count = findings.len();
+        self.folds().findings.extend(findings);
         self.emit_violations();
-        self.folds().findings.rotate_right(1);
+        self.folds().findings.rotate_right(count);
         self.catch_up();
     }
 

@@ -26,7 +26,7 @@ impl Driver {
 
         let is_judged = setup_error.is_none() || topology.is_some_and(|it| it.is_judged_after_failed_setup());
         if let Some(violation) = abort.as_ref().and_then(|abort| abort.finding(now)) {
-            judge.finish_early(violation);
+            judge.finish_early(std::iter::once(violation).chain(components.findings()).collect());
         } else if abort.is_none() && is_judged {
             let evidence = FinalEvidence {
                 end: EndOfRun { now, disks, reads, last_event },

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use outcome::causes::{Cause, Mark};
+use outcome::inputs::InputSearch;
 use outcome::{Behaviour, CheckRecord, Conclusion, RunRecord};
 use plan::{Flow, Signature};
 use serde::{Deserialize, Serialize};
@@ -58,6 +59,9 @@ pub struct Violation {
     /// The part of the explanation that needs no steps of programs. Older builds did not record it.
     #[serde(default, rename = "harm", skip_serializing_if = "Option::is_none")]
     pub of_run: Option<Explanation>,
+    /// See [`RunRecord::odd_inputs`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub odd_inputs: Option<InputSearch>,
     /// The distinct behaviours of its inputs, or only its signature if it has no inputs. Older builds did not record them.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub behaviours: BTreeSet<Behaviour>,
@@ -73,6 +77,8 @@ impl Violation {
     /// The unexpected violations of a failed run with this explanation. `service` is the one that the fault has hit, if there is one.
     pub fn all_of(record: &RunRecord, explanation: Option<&Explanation>, service: &str) -> Vec<Violation> {
         let mut all: Vec<Violation> = Vec::new();
+        // The run's own explanation has the odd inputs already, which `explain` adds after the cause.
+        let explanation = explanation.filter(|_| record.odd_inputs.is_none());
         for (number, it) in (1..).zip(&record.violations).filter(|(_, it)| !it.expected) {
             if all.iter().any(|known| known.signature == it.signature) {
                 continue;
@@ -81,7 +87,8 @@ impl Violation {
             let mut plain = Violation::new(service, &it.signature, &it.summary, Some(number), outcome);
             let behaviours = record.flows.iter().filter_map(|flow| flow.behaviours.get(&it.signature));
             plain.behaviours = behaviours.flatten().cloned().collect();
-            let causes = record.flows.iter().filter_map(|flow| flow.causes.get(&it.signature)).flatten();
+            plain.odd_inputs.clone_from(&record.odd_inputs);
+            let causes = record.causes_of(&it.signature);
             plain.of_run = Some(match explanation {
                 Some(known) if known.signature == it.signature && known.steps_title.is_empty() => known.clone(),
                 Some(known) if known.signature == it.signature && !plain.is_of_flow() => {
@@ -116,6 +123,7 @@ impl Violation {
             outcome,
             cause,
             of_run: None,
+            odd_inputs: None,
             behaviours: BTreeSet::new(),
             accepted_as: None,
             inexact: None,
@@ -126,7 +134,8 @@ impl Violation {
     pub fn explain(&self) -> Explanation {
         let of_older_build =
             || Explanation { harm: self.title(), cause: self.summary.clone(), ..Explanation::default() };
-        self.of_run.clone().unwrap_or_else(of_older_build).with_cause(&self.cause)
+        let explanation = self.of_run.clone().unwrap_or_else(of_older_build).with_cause(&self.cause);
+        self.odd_inputs.iter().fold(explanation, Explanation::with_inputs)
     }
 
     /// The arguments of `odradek` that show the violation in the folder of its run.

@@ -7,6 +7,7 @@ mod harm;
 mod history;
 mod kafka;
 mod of_cause;
+mod of_inputs;
 mod of_run;
 mod queue;
 mod steps;

@@ -1,6 +1,6 @@
 //! Adds what the steps of programs show to an explanation.
 
-use outcome::causes::{Cause, LibraryBug};
+use outcome::causes::{Action, Cause, LibraryBug};
 
 use super::{Explanation, Fix, Line, sentence, steps};
 
@@ -13,6 +13,9 @@ impl Explanation {
             self.steps = steps;
             self.steps_title = match cause.difference.failed.as_str() {
                 input if !input.is_empty() && !cause.difference.rows.is_empty() => format!("the steps of {input}"),
+                _ if cause.marks.iter().all(|mark| mark.action != Action::Wait) => {
+                    format!("the steps of {}", cause.service)
+                }
                 _ => "at the end of the run".to_owned(),
             };
         }

@@ -51,7 +51,8 @@ impl Explanation {
             return if record.verdict == Verdict::Pass && record.flows.is_empty() { harms.worst() } else { None };
         };
         let fails_otherwise = violation.expected && record.verdict != Verdict::Pass;
-        if record.verdict == Verdict::Error || violation.oracle == Program::SLUG || fails_otherwise {
+        let has_only_reason = violation.oracle == Program::SLUG && !record.causes.contains_key(&violation.signature);
+        if record.verdict == Verdict::Error || has_only_reason || fails_otherwise {
             return None;
         }
         let mut explanation = match flow_harm(record, violation) {
@@ -60,8 +61,7 @@ impl Explanation {
         };
         explanation.signature.clone_from(&violation.signature);
         explanation.cause.insert_str(0, &story.likely_cause);
-        let causes = record.flows.iter().filter_map(|flow| flow.causes.get(&violation.signature));
-        Some(causes.flatten().take(1).fold(explanation, Explanation::with_cause))
+        Some(record.causes_of(&violation.signature).take(1).fold(explanation, Explanation::with_cause))
     }
 
     /// Explains one violation as far as the record does without the story. It has no steps.
@@ -96,11 +96,23 @@ fn of_check(record: &RunRecord, violation: &ViolationRecord) -> Explanation {
     let harm = match condition_of(violation) {
         Some(condition) => format!("The run violates {} = \"{condition}\"", violation.oracle),
         None if violation.oracle == Program::SLUG && !signature.subject().is_empty() => {
-            format!("The service {} has failed ({})", signature.subject(), signature.kind())
+            format!("The service {} {}", signature.subject(), harm_of_program(signature.kind()))
         }
         None => format!("The check `{}` failed{times}", violation.oracle),
     };
     Explanation { harm, count, cause: sentence(&violation.summary), ..Explanation::default() }
+}
+
+/// The rest of a sentence that begins with a service, for the kind in the signature of its violation.
+fn harm_of_program(kind: &str) -> String {
+    match kind {
+        "crash-loop" => "crashes again after each restart".to_owned(),
+        "error-loop" => "repeats one error without a pause".to_owned(),
+        "request-loop" => "repeats a failing request without a pause".to_owned(),
+        "protocol-error" => "breaks the broker's protocol".to_owned(),
+        "grows" => "keeps more and more connections or threads".to_owned(),
+        kind => format!("has failed ({kind})"),
+    }
 }
 
 fn of_oracle(plan: &Plan, harms: Harms<'_>, violation: &ViolationRecord) -> Explanation {

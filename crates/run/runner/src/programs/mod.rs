@@ -123,7 +123,8 @@ pub(crate) struct Unmasked {
 /// Whether the programs of this run never began to work, for a reason that no fault explains.
 pub fn fails_at_start(record: &RunRecord) -> bool {
     let signatures = record.violations.iter().filter(|it| !it.expected).map(|it| plan::Signature(&it.signature));
-    let mut of_programs = signatures.filter(|it| it.oracle() == plan::Program::SLUG);
+    let mut of_programs =
+        signatures.filter(|it| it.oracle() == plan::Program::SLUG && !it.begins_with(plan::Program::PROTOCOL_ERROR));
     // A run that hung or aborted has no events, and its faults are unknown.
     let is_early = record.faults == 0 && record.events > 0;
     of_programs.any(|it| is_early || it.kind().starts_with("never-")) || (is_early && record.verdict == Verdict::Error)

@@ -12,6 +12,11 @@ pub trait Reader {
     /// The protocol's names for steps.
     fn names(&self) -> &'static StepNames;
 
+    /// Whether no correct client settles a delivery twice.
+    fn forbids_second_settlement(&self) -> bool {
+        false
+    }
+
     /// Reads a frame that the program sends. Also returns the id of the response, if the frame requests one.
     fn on_sent(&mut self, frame: &Bytes) -> Option<(Request, Option<String>)>;
 

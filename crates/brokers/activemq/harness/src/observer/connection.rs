@@ -10,8 +10,8 @@ use harness::judge::flows::Publish;
 use queue_harness::message::MessageInfo;
 use queue_harness::observer::{Decoder, Observation, Transaction, Unconfirmed};
 use queue_harness::step_label;
-use steps::labels::Mode;
-use steps::{Item, Role, Step, StepName, StepReader, Stream};
+use steps::labels::{MAX_ENTRIES, Mode};
+use steps::{Item, ProtocolError, Role, Step, StepName, StepReader, Stream};
 use trace::{Name, PublishFailure, Settlement};
 
 use super::command::{AckMode, Message, Notice, Range, Reader, Request, Source};
@@ -75,6 +75,8 @@ pub struct Connection {
     node: Name,
     consumers: BTreeMap<Rc<str>, Consumer>,
     deliveries: Deliveries,
+    /// The [keys](Connection::delivery_key) that settlements outside transactions have named, unless their response is still due.
+    settled: BTreeSet<u64>,
     client: Rc<Client>,
     transactions: BTreeMap<String, Work>,
     /// Each with the step of its response, oldest first. A STOMP client may use one receipt for several requests.
@@ -87,7 +89,20 @@ const REQUESTS: Stream = Stream::Connection(0);
 impl Connection {
     pub fn new(reader: Box<dyn Reader>, node: Name, client: Rc<Client>) -> Connection {
         let (consumers, deliveries, transactions, pending) = Default::default();
-        Connection { reader, node, consumers, deliveries, client, transactions, pending }
+        Connection { reader, node, consumers, deliveries, settled: BTreeSet::new(), client, transactions, pending }
+    }
+
+    /// See [`Step::delivery_key`].
+    fn delivery_key(&self, key: &str) -> Option<u64> {
+        self.reader.forbids_second_settlement().then(|| trace::message_id(key.as_bytes()))
+    }
+
+    /// Notes the last of the deliveries that a settlement has ended, which is the one that it has named.
+    fn on_settled(&mut self, deliveries: &Deliveries) {
+        if self.settled.len() < MAX_ENTRIES {
+            let key = deliveries.values().next_back().and_then(|last| self.delivery_key(&last.key));
+            self.settled.extend(key);
+        }
     }
 
     fn next_number(&self) -> u64 {
@@ -164,7 +179,8 @@ impl Connection {
         match pending {
             Pending::Subscribe(consumer) => self.start(&consumer, out),
             Pending::Write(unconfirmed, _) => unconfirmed.end_without_response(out),
-            Pending::TransactedSend(..) | Pending::Settle(_) | Pending::Other => {}
+            Pending::Settle(deliveries) => self.on_settled(&deliveries),
+            Pending::TransactedSend(..) | Pending::Other => {}
         }
     }
 
@@ -237,19 +253,21 @@ impl Connection {
         let is_current = !current.is_empty();
         let interrupted = || take(&mut self.client.interrupted.borrow_mut(), range, &self.consumers);
         let taken = if is_current { current } else { interrupted() };
-        // The range may be that of a browser.
-        if taken.is_empty() {
-            return None;
-        }
-        let events = taken
-            .iter()
-            .filter(|(_, it)| !it.is_final)
-            .map(|(tag, it)| Observation::settled(it.queue, it.message, *tag, outcome));
         let names = self.reader.names();
         let mut step = match outcome {
             Settlement::Reject => Step::new(StepName::new(names.reject), Role::Reject).with_mode(Mode::NoRequeue),
             _ => Step::new(StepName::new(names.acknowledge), Role::Acknowledge),
         };
+        step.delivery_key = self.delivery_key(&range.last);
+        // The range may be that of a browser.
+        if taken.is_empty() {
+            step.protocol_error = Some(ProtocolError::SettledTwice);
+            return self.settled.contains(&step.delivery_key?).then_some((Some(step), Pending::Other));
+        }
+        let events = taken
+            .iter()
+            .filter(|(_, it)| !it.is_final)
+            .map(|(tag, it)| Observation::settled(it.queue, it.message, *tag, outcome));
         let pending = match transaction {
             None => {
                 out.extend(events);
@@ -318,7 +336,8 @@ impl Connection {
                 );
                 self.deliveries.extend(deliveries);
             }
-            (Pending::Settle(_), false) | (Pending::Other, _) => {}
+            (Pending::Settle(deliveries), false) => self.on_settled(&deliveries),
+            (Pending::Other, _) => {}
         }
     }
 
@@ -332,7 +351,7 @@ impl Connection {
             source.address.contains(',') || (is_queue(&source.address) && source.address.contains(['*', '>']));
         let queue = if is_list && !is_from_topic { queue_name(&delivered.address) } else { *queue };
         let name = StepName::new(self.reader.names().deliver).with_source(&label(&source.address));
-        let step = Step::new(name, Role::Input);
+        let step = Step { delivery_key: self.delivery_key(&key), ..Step::new(name, Role::Input) };
         let (consumer, is_automatic) = (consumer.clone(), source.ack_mode == AckMode::Automatic);
         // A subscription that is not durable never delivers again, and with `DUPS_OK_ACKNOWLEDGE` the Java client
         // acknowledges only after thousands of its messages.

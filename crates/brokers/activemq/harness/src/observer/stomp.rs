@@ -121,6 +121,10 @@ impl Reader for Stomp {
         &NAMES
     }
 
+    fn forbids_second_settlement(&self) -> bool {
+        true
+    }
+
     /// The broker refuses a frame that cannot be decoded, so such a frame has no effect.
     fn on_sent(&mut self, frame: &Bytes) -> Option<(Request, Option<String>)> {
         let frame = Frame::decode(frame.clone(), self.version).ok()?;

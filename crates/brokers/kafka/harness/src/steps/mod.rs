@@ -376,7 +376,14 @@ impl StepReader for KafkaSteps {
         let Ok((_, response)) = decode_response(request.api.key(), request.version, frame.clone()) else {
             return Vec::new();
         };
-        let result = |(index, step): (usize, Step)| step.or_error(error_of(&response, request.topics.get(index)));
+        let result = |(index, step): (usize, Step)| {
+            let error = error_of(&response, request.topics.get(index));
+            let has_invalid_acks = error == Some(ErrorCode::InvalidRequiredAcks.name());
+            Step {
+                protocol_error: has_invalid_acks.then_some(steps::ProtocolError::InvalidAcks),
+                ..step.or_error(error)
+            }
+        };
         let mut steps: Vec<Step> = request.responses.into_iter().enumerate().map(result).collect();
         if steps.iter().any(|step| step.role == Role::Error) {
             self.client.borrow_mut().on_response(id, RequestResult::Failed);

@@ -4,8 +4,13 @@ use steps::Step;
 use wire::batch::BatchBuilder;
 use wire::kafka::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use wire::kafka::messages::produce_request::{PartitionProduceData, TopicProduceData};
-use wire::kafka::messages::{EndTxnRequest, OffsetCommitRequest, OffsetCommitResponse, ProduceRequest};
-use wire::kafka::{Api, Request, RequestHeader, StrBytes, TopicName, TransactionalId, encode_request, encode_response};
+use wire::kafka::messages::produce_response::{PartitionProduceResponse, TopicProduceResponse};
+use wire::kafka::messages::{
+    EndTxnRequest, OffsetCommitRequest, OffsetCommitResponse, ProduceRequest, ProduceResponse,
+};
+use wire::kafka::{
+    Api, ErrorCode, Request, RequestHeader, StrBytes, TopicName, TransactionalId, encode_request, encode_response,
+};
 
 /// Each frame with whether the program sends it.
 type Frames = Vec<(bool, Bytes)>;
@@ -67,4 +72,24 @@ fn mutated_frames_give_printable_names_and_never_panic() {
         let mutated = frames.iter().map(|(is_sent, frame)| (*is_sent, frame.iter().map(&mut mutate).collect()));
         assert!(read(&mutated.collect()).iter().all(|step| !step.contains(char::is_control)));
     }
+}
+
+#[test]
+fn of_the_errors_of_a_produce_only_that_for_invalid_acks_is_a_protocol_error() {
+    let error_of = |code: ErrorCode| {
+        let partition = PartitionProduceResponse::default().with_error_code(code.code());
+        let topic = TopicProduceResponse::default().with_name(TopicName(StrBytes::from_static_str("a")));
+        let response = ProduceResponse::default().with_responses(vec![topic.with_partition_responses(vec![partition])]);
+        let mut batch = BatchBuilder::default();
+        _ = batch.append(0, None, Some(b"o-1"), &[]);
+        let data = PartitionProduceData::default().with_records(Some(batch.build(0, 0)));
+        let data =
+            TopicProduceData::default().with_name(response.responses[0].name.clone()).with_partition_data(vec![data]);
+        let request = Request::from(ProduceRequest::default().with_acks(2).with_topic_data(vec![data]));
+        let mut reader = super::readers()("broker");
+        reader.on_sent(&encode_request(&RequestHeader::new(Api::Produce, 3, 1, None), &request).unwrap());
+        reader.on_received(&encode_response(Api::Produce.key(), 3, 1, &response.into()).unwrap())[0].protocol_error
+    };
+    assert_eq!(error_of(ErrorCode::InvalidRequiredAcks), Some(steps::ProtocolError::InvalidAcks));
+    assert_eq!([ErrorCode::OutOfOrderSequenceNumber, ErrorCode::InvalidTxnState].map(error_of), [None; 2]);
 }

@@ -2,7 +2,7 @@ use amqp::v10::{self, Accepted, Begin, DeliveryState, Disposition, Handle, Perfo
 use amqp::v091::{self, Method};
 use bytes::Bytes;
 use host::Entropy;
-use steps::{Step, StepReader};
+use steps::{Deliveries, ProtocolError, Step, StepReader};
 
 use super::AmqpSteps;
 
@@ -37,6 +37,11 @@ fn returned_publish() -> Frames {
         (false, Method::BasicReturn { reply_code: 312, reply_text: "".into(), exchange, routing_key }),
         (false, Method::BasicAck { delivery_tag: 2, multiple: true }),
     ];
+    on_channel_1(methods)
+}
+
+/// The frames of these methods, each with whether the program sends it.
+fn on_channel_1(methods: impl IntoIterator<Item = (bool, Method)>) -> Frames {
     let mut frames = vec![(true, Bytes::from_static(v091::PROTOCOL_HEADER))];
     for (is_sent, method) in methods {
         let header = v091::Payload::Header { class: 60, body_size: 0, properties: Bytes::from_static(&[0, 0]) };
@@ -144,4 +149,101 @@ fn mutated_frames_give_printable_names_and_never_panic() {
             assert!(read(&mutated.collect()).iter().all(|step| !step.contains(char::is_control)));
         }
     }
+}
+
+/// The protocol errors of a process that has only this connection.
+fn errors(frames: &Frames) -> Vec<ProtocolError> {
+    let (mut reader, mut deliveries) = (AmqpSteps::default(), Deliveries::default());
+    let steps =
+        frames.iter().flat_map(|(is_sent, it)| if *is_sent { reader.on_sent(it) } else { reader.on_received(it) });
+    steps.filter_map(|step| Some(deliveries.add(&step, || ())?.0)).collect()
+}
+
+/// Opens the channel, and gets the deliveries 1 and 2.
+fn two_deliveries(no_ack: bool) -> Vec<(bool, Method)> {
+    let consume = Method::BasicConsume {
+        ticket: 0,
+        queue: "orders".into(),
+        consumer_tag: "a".into(),
+        no_local: false,
+        no_ack,
+        exclusive: false,
+        nowait: true,
+        arguments: Default::default(),
+    };
+    let deliver = |delivery_tag| Method::BasicDeliver {
+        consumer_tag: "a".into(),
+        delivery_tag,
+        redelivered: false,
+        exchange: "".into(),
+        routing_key: "orders".into(),
+    };
+    vec![
+        (true, Method::ChannelOpen { out_of_band: "".into() }),
+        (true, consume),
+        (false, deliver(1)),
+        (false, deliver(2)),
+    ]
+}
+
+fn errors_after(earlier: Vec<(bool, Method)>, sent: &[Method]) -> Vec<ProtocolError> {
+    errors(&on_channel_1(earlier.into_iter().chain(sent.iter().map(|method| (true, method.clone())))))
+}
+
+fn ack(delivery_tag: u64, multiple: bool) -> Method {
+    Method::BasicAck { delivery_tag, multiple }
+}
+
+#[test]
+fn settling_a_delivery_that_is_settled_already_is_a_protocol_error() {
+    let reject = Method::BasicReject { delivery_tag: 1, requeue: true };
+    for sent in [[ack(1, false), ack(1, false)], [reject, ack(1, false)], [ack(2, true), ack(1, false)]] {
+        assert_eq!(errors_after(two_deliveries(false), &sent), [ProtocolError::SettledTwice], "{sent:?}");
+    }
+    assert_eq!(errors_after(two_deliveries(true), &[ack(1, false)]), [ProtocolError::SettledAutomatic]);
+}
+
+#[test]
+fn an_acknowledgement_that_is_in_order_or_may_be_late_is_no_protocol_error() {
+    let recover = Method::BasicRecover { requeue: true };
+    let legal: [&[Method]; 5] = [
+        &[ack(2, false), ack(1, true)],
+        &[ack(7, false), ack(7, false)],
+        &[ack(0, true), ack(2, false)],
+        &[recover, ack(1, false)],
+        &[Method::TxSelect, ack(1, false), Method::TxRollback, ack(1, false)],
+    ];
+    for sent in legal {
+        assert_eq!(errors_after(two_deliveries(false), sent), [], "{sent:?}");
+    }
+    // The first acknowledgement is that of the old channel's delivery.
+    let reopened = [two_deliveries(false), two_deliveries(false)].concat();
+    assert_eq!(errors_after(reopened, &[ack(1, false), ack(1, false)]), []);
+}
+
+#[test]
+fn selecting_both_modes_is_a_protocol_error_and_repeating_one_is_not() {
+    let (confirms, transactions) = (Method::ConfirmSelect { nowait: true }, Method::TxSelect);
+    let of = |first: &Method, second: &Method| errors_after(two_deliveries(false), &[first.clone(), second.clone()]);
+    assert_eq!([of(&confirms, &transactions), of(&transactions, &confirms)], [[ProtocolError::MixedModes]; 2]);
+    assert_eq!([of(&confirms, &confirms), of(&transactions, &transactions)], [[]; 2]);
+}
+
+#[test]
+fn a_publish_before_the_content_of_another_is_a_protocol_error() {
+    let mut frames = returned_publish();
+    assert_eq!(errors(&frames), []);
+    // The header of the first publish follows the method of the second.
+    frames.swap(4, 5);
+    assert_eq!(errors(&frames), [ProtocolError::InterleavedPublishes]);
+}
+
+#[test]
+fn attaching_with_the_handle_of_an_attached_link_is_a_protocol_error_until_that_is_detached() {
+    let frames = accepted_transfer();
+    let attach = frames[3].clone();
+    let detach = Performative::Detach(v10::Detach { handle: Handle(0), closed: true, error: None });
+    let detach = v10::Frame { channel: 0, payload: v10::Payload::Amqp(Box::new(detach), Bytes::new()) }.encode();
+    assert_eq!(errors(&[frames.clone(), vec![attach.clone()]].concat()), [ProtocolError::HandleInUse]);
+    assert_eq!(errors(&[frames, vec![(true, detach), attach]].concat()), []);
 }

@@ -1,12 +1,12 @@
 //! Finds the steps on a connection of AMQP 0-9-1.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use amqp::v091::{Assembler, Command, Content, Frame, Method, Payload};
 use bytes::Bytes;
 use steps::labels::{MAX_ENTRIES, Mode, expect};
-use steps::{Item, Role, Step, StepName, StepReader, Stream};
+use steps::{Item, ProtocolError, Role, Step, StepName, StepReader, Stream};
 
 use super::label;
 use crate::observer::decode_v091;
@@ -45,6 +45,44 @@ struct Channel {
     last_index: i64,
     /// The index at which the open transaction begins, after `tx.select`.
     transaction: Option<i64>,
+    tags: Tags,
+}
+
+/// The delivery tags of a channel, as far as they show that the program has settled a delivery twice.
+#[derive(Default)]
+struct Tags {
+    last: u64,
+    unsettled: BTreeSet<u64>,
+    has_manual_delivery: bool,
+    /// Whether a tag may be valid although it was settled: a rollback restores it, or its delivery had no step.
+    is_uncertain: bool,
+}
+
+impl Tags {
+    fn on_delivery(&mut self, tag: u64, is_automatic: bool) {
+        self.last = tag;
+        if !is_automatic {
+            self.has_manual_delivery = true;
+            self.unsettled.insert(tag);
+        }
+    }
+
+    /// Tag 0 leaves the tags as they are, since it also settles deliveries that the program's handlers have not got yet.
+    fn settle(&mut self, tag: u64, multiple: bool) -> Option<ProtocolError> {
+        let was_unsettled = self.unsettled.remove(&tag);
+        if multiple {
+            self.unsettled = self.unsettled.split_off(&tag);
+        }
+        if was_unsettled || self.is_uncertain || !(1..=self.last).contains(&tag) {
+            return None;
+        }
+        Some(if self.has_manual_delivery { ProtocolError::SettledTwice } else { ProtocolError::SettledAutomatic })
+    }
+}
+
+/// The step of a method that is only an error.
+fn breach(method: &Method, error: ProtocolError) -> Step {
+    Step { protocol_error: Some(error), ..Step::new(StepName::new(method.name()), Role::Control) }
 }
 
 impl Connection {
@@ -59,6 +97,12 @@ impl Connection {
             self.channels.insert(id, Channel { number: self.opened, ..Channel::default() });
         }
         let channel = self.channels.get_mut(&id)?;
+        if let Payload::Method(method @ Method::BasicPublish { .. }) = &payload
+            && !matches!(channel.sent, Assembler::Method)
+        {
+            channel.sent = Assembler::Method;
+            return Some(vec![breach(method, ProtocolError::InterleavedPublishes)]);
+        }
         let assembler = if is_sent { &mut channel.sent } else { &mut channel.received };
         let command = assembler.push(payload, MAX_MESSAGE_BYTES).ok()??;
         if is_sent { channel.on_sent(command).map(|step| vec![step]) } else { channel.on_received(command) }
@@ -126,19 +170,28 @@ impl Channel {
             }
             other => return self.on_request(name, other),
         };
+        let protocol_error = self.tags.settle(tag, multiple);
+        let delivery_key = Some(tag);
         let tag = i64::try_from(tag).ok()?;
         let tags = if multiple { 1..=if tag == 0 { i64::MAX } else { tag } } else { tag..=tag };
-        let step = Step { close_code: Some(forced_close::CODE), ..Step::new(name, role) };
+        let step = Step { close_code: Some(forced_close::CODE), delivery_key, protocol_error, ..Step::new(name, role) };
         let step = step.with_mode(mode).covering(self.deliveries(), tags);
         Some(if self.transaction.is_some() { step.with_item(self.item(&[])) } else { step })
     }
 
     fn on_request(&mut self, name: StepName, method: Method) -> Option<Step> {
         match method {
+            Method::ConfirmSelect { .. } if self.transaction.is_some() => {
+                return Some(breach(&method, ProtocolError::MixedModes));
+            }
+            Method::TxSelect if self.has_confirms => return Some(breach(&method, ProtocolError::MixedModes)),
             Method::ConfirmSelect { .. } if !self.has_confirms => {
                 (self.has_confirms, self.sequence, self.publishes) = (true, 0, BTreeMap::new());
             }
-            Method::TxSelect => _ = self.transaction.get_or_insert(self.last_index + 1),
+            Method::TxSelect => {
+                self.transaction.get_or_insert(self.last_index + 1);
+                self.tags.is_uncertain = true;
+            }
             Method::BasicGet { queue, no_ack, .. } => expect(&mut self.requested, (label(queue.as_str()), no_ack)),
             Method::BasicConsume { queue, consumer_tag, no_ack, nowait, .. } => {
                 let queue = label(queue.as_str());
@@ -191,11 +244,16 @@ impl Channel {
         step
     }
 
-    fn delivery(&self, (queue, no_ack): &Source, tag: u64, routing_key: &str, content: &Content) -> Option<Step> {
+    /// `source` is `None` for a consumer that has been cancelled.
+    fn delivery(&mut self, source: Option<Source>, tag: u64, routing_key: &str, content: &Content) -> Option<Step> {
+        self.tags.is_uncertain |= source.is_none();
+        let (queue, no_ack) = source?;
+        self.tags.on_delivery(tag, no_ack);
         let parts = [routing_key.as_bytes(), &content.properties, &content.body];
-        let step = Step::new(StepName::new("basic.deliver").with_source(queue), Role::Input);
+        let step = Step::new(StepName::new("basic.deliver").with_source(&queue), Role::Input);
+        let step = Step { delivery_key: Some(tag), ..step };
         let step = step.with_item(Item::new(self.deliveries(), tag.try_into().ok()?, &parts));
-        Some(step.with_mode(if *no_ack { Mode::AutomaticallyAcknowledged } else { Mode::Plain }))
+        Some(step.with_mode(if no_ack { Mode::AutomaticallyAcknowledged } else { Mode::Plain }))
     }
 
     fn confirm(&mut self, tag: u64, multiple: bool, error: Option<&str>) -> Vec<Step> {
@@ -206,11 +264,12 @@ impl Channel {
     fn on_received(&mut self, Command { method, content }: Command) -> Option<Vec<Step>> {
         let step = match method {
             Method::BasicDeliver { consumer_tag, delivery_tag, routing_key, .. } => {
-                self.delivery(self.consumers.get(consumer_tag.as_str())?, delivery_tag, routing_key.as_str(), &content?)
+                let source = self.consumers.get(consumer_tag.as_str()).cloned();
+                self.delivery(source, delivery_tag, routing_key.as_str(), &content?)
             }
             Method::BasicGetOk { delivery_tag, routing_key, .. } => {
-                let source = self.requested.pop_front()?;
-                self.delivery(&source, delivery_tag, routing_key.as_str(), &content?)
+                let source = self.requested.pop_front();
+                self.delivery(source, delivery_tag, routing_key.as_str(), &content?)
             }
             Method::BasicGetEmpty { .. } => self.requested.pop_front().and(None),
             Method::BasicConsumeOk { consumer_tag } => {

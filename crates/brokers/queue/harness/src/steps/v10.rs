@@ -8,7 +8,7 @@ use amqp::v10::{
 };
 use bytes::{Bytes, BytesMut};
 use steps::labels::{MAX_ENTRIES, Mode};
-use steps::{Item, Role, Step, StepName, StepReader, Stream};
+use steps::{Item, ProtocolError, Role, Step, StepName, StepReader, Stream};
 
 use super::label;
 
@@ -159,6 +159,8 @@ impl Session {
             let item = Item::new(Stream::Connection(3 * self.number + 2), self.attach_count, &[]);
             let step = Step::new(StepName::new("attach").with_object(address.as_deref().unwrap_or("*")), Role::Control)
                 .with_item(item);
+            let is_in_use = self.links.contains_key(&(true, attach.handle.0));
+            let step = Step { protocol_error: is_in_use.then_some(ProtocolError::HandleInUse), ..step };
             if self.attaching.len() < MAX_ENTRIES {
                 self.attaching.insert(attach.name.clone(), (address.clone(), step.response()));
             }

@@ -7,6 +7,7 @@ use super::wording;
 use crate::cause::catalogue::{Kind, Proof};
 use crate::cause::diagnosis::Diagnosis;
 use crate::evidence::{Evidence, Hop, Trail, takes_lock};
+use crate::fate::Overwrite;
 use crate::history::Change;
 
 pub fn find(diagnosis: &Diagnosis<'_>) -> Option<Proof> {
@@ -17,6 +18,13 @@ pub fn find(diagnosis: &Diagnosis<'_>) -> Option<Proof> {
     let of_other_instance = earlier.iter().rfind(|hop| hop.logged.node != second.logged.node);
     let paused = of_other_instance.and_then(|first| paused_instance(diagnosis, first, second));
     paused.or_else(|| repeated_effect(diagnosis, earlier.last()?, second))
+}
+
+/// The service got a finished input again, and changed its row.
+pub fn overwritten_result(Overwrite { service, step, .. }: &Overwrite) -> Proof {
+    Kind::OverwrittenResult.with_text(format!(
+        "{service} is not idempotent: it had finished the input, got it again, and overwrote the result with `{step}`"
+    ))
 }
 
 /// An instance held a lock, was paused while another wrote the first output, and then wrote the second.

@@ -13,6 +13,7 @@ mod publisher;
 mod wording;
 mod work;
 
+pub use self::duplicate::overwritten_result;
 pub use self::lost_work::acknowledged_before_aggregate;
 use super::catalogue::Proof;
 use super::diagnosis::Diagnosis;

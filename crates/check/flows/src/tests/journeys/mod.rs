@@ -2,6 +2,7 @@
 
 mod causes;
 mod lookalikes;
+mod overwrites;
 
 use plan::secrets::Masker;
 use plan::{FlowKey, Times};

@@ -21,10 +21,11 @@ pub(crate) fn not_an_oracle(slug: &str) -> Option<Problem> {
     Some(Problem::with_help(format!("`{slug}` is not an oracle"), help))
 }
 
-/// Checks an entry of `allow` that begins with `program`: a failure to recover, optionally followed by a service. Without
+/// Checks an entry of `allow` that begins with `program`: a failure to recover or a protocol error, optionally followed by a service. Without
 /// `services`, any name is valid.
 pub(crate) fn check_program_allowance(slug: &str, services: Option<&[String]>) -> Result<(), Problem> {
-    let mut stems = [Program::UNAVAILABLE, Program::STALLED, Program::REQUEST_LOOP].into_iter();
+    let mut stems =
+        [Program::UNAVAILABLE, Program::STALLED, Program::REQUEST_LOOP, Program::PROTOCOL_ERROR].into_iter();
     if stems.clone().any(|stem| stem == slug) {
         return Ok(());
     }

@@ -163,3 +163,29 @@ fn in_a_list_of_topics_and_queues_only_a_delivery_from_a_queue_needs_an_acknowle
         assert_eq!(connection.send(frame("ACK id:a")).take(), ["ack one"]);
     }
 }
+
+#[test]
+fn a_second_settlement_is_a_protocol_error_unless_the_first_may_have_had_no_effect() {
+    let has_error = |mode, frames: &[&str]| {
+        let mut connection = holding("1.2", mode);
+        for text in frames {
+            if text.starts_with("RECEIPT") {
+                connection.receive(frame(text))
+            } else {
+                connection.send(frame(text))
+            };
+        }
+        connection.steps.iter().any(|step| step.protocol_error.is_some())
+    };
+    let individual = "ack:client-individual";
+    assert!(has_error(individual, &["ACK id:a", "ACK id:a"]));
+    assert!(has_error(individual, &["ACK id:a receipt:r", "RECEIPT receipt-id:r", "NACK id:a"]));
+    assert!(!has_error(individual, &["ACK id:a receipt:r", "ACK id:a"]));
+    assert!(!has_error(
+        individual,
+        &["BEGIN transaction:t", "ACK id:a transaction:t", "ABORT transaction:t", "ACK id:a"]
+    ));
+    assert!(!has_error(individual, &["ACK id:old", "ACK id:old"]));
+    assert!(!has_error("ack:client", &["ACK id:b", "ACK id:a"]));
+    assert!(!has_error("ack:auto", &["ACK id:a"]));
+}
