@@ -1,27 +1,26 @@
 //! Finds the odd inputs that cause a failure, by repeating its run with only some of them.
 
-use std::time::Duration;
-
-use outcome::Conclusion;
 use outcome::causes::{DifferenceKind, DifferenceRow};
 use outcome::inputs::{InputSearch, InputStep, OddInput};
+use outcome::{Conclusion, ViolationRecord};
 use plan::Plan;
 use results::explanation::{Explanation, worst_violation};
-use runner::{Checkpoints, Job, Report, Worker};
+use runner::{Job, Report, Worker};
 use sim::retries::Retry;
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 
-/// The number of inputs that may be needed together. With `n` odd inputs, each costs at most log2(n) + 1 runs, rounded up, and one
-/// more run has no odd input.
+/// The number of inputs that may be needed together.
 const MAX_INPUTS: usize = 3;
-/// The time for which chaos outlasts the last odd input. Ordinary inputs go on in settle.
+/// The time for which the chaos of a short run outlasts its last odd input. Ordinary inputs go on in settle.
 const MARGIN: plan::Duration = plan::Duration::from_secs(1);
+/// The longest settle of a short run.
+const SHORT_SETTLE: plan::Duration = plan::Duration::from_secs(20);
 /// The number of steps that are shown before the first difference, and of each run from there on.
 const SHOWN_STEPS: usize = 4;
 
 /// Adds to the record and the explanation of a failed run which of its odd inputs cause its worst violation. Does nothing for a run without any.
 pub fn find_inputs(worker: &mut Worker, job: &Job<'_>, report: &mut Report) {
-    let sim::Outcome { record, odd_inputs, retries, .. } = &report.outcome;
+    let sim::Outcome { record, odd_inputs, .. } = &report.outcome;
     let is_odd = |input: &&OddInput| job.plan.phases.odd_only.as_ref().is_none_or(|names| names.contains(&input.name));
     let inputs: Vec<&OddInput> = odd_inputs.iter().filter(is_odd).collect();
     let Some(violation) = worst_violation(record).filter(|_| record.conclusion() == Conclusion::Fail) else { return };
@@ -29,15 +28,7 @@ pub fn find_inputs(worker: &mut Worker, job: &Job<'_>, report: &mut Report) {
     if inputs.is_empty() || job.plan.original.is_selected() {
         return;
     }
-    let mut runs = Runs {
-        worker,
-        plan: job.plan,
-        checkpoints: job.checkpoints,
-        timeout: job.timeout,
-        retries: retries.rsplit(|retry| !retry.is_of_simulation()).next().unwrap_or_default(),
-        inputs,
-        count: 0,
-    };
+    let mut runs = Runs { worker, job, first: report, inputs, count: 0 };
     let search = runs.search(&violation.signature).unwrap_or_default();
     let search = InputSearch { runs: runs.count, ..search };
     let explanation = report.explanation.take().unwrap_or_else(|| Explanation::of_record(record, violation));
@@ -45,22 +36,21 @@ pub fn find_inputs(worker: &mut Worker, job: &Job<'_>, report: &mut Report) {
     report.outcome.record.odd_inputs = Some(search);
 }
 
-/// The part that a run has in the search.
+/// The length of a further run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Purpose {
-    /// It narrows the search, and ends as soon as the services are idle.
-    Narrow,
-    /// Its failure is reported, so the services get as much time as in the first run.
-    Confirm,
+enum Length {
+    /// It ends soon after its last odd input, and so only suggests an input.
+    Short,
+    Planned,
+    /// The services get all the time that they had in the first run, since its failure is reported.
+    Full,
 }
 
 struct Runs<'a> {
     worker: &'a mut Worker,
-    plan: &'a Plan,
-    checkpoints: Option<&'a Checkpoints>,
-    timeout: Duration,
-    /// The reasons for which the first run was repeated.
-    retries: &'a [Retry],
+    job: &'a Job<'a>,
+    /// The result of that job.
+    first: &'a Report,
     /// In the order of time.
     inputs: Vec<&'a OddInput>,
     count: usize,
@@ -69,12 +59,18 @@ struct Runs<'a> {
 impl Runs<'_> {
     /// `None` if the runs have shown nothing.
     fn search(&mut self, signature: &str) -> Option<InputSearch> {
+        let (first, count, can_shorten) = (self.first, self.inputs.len(), !has_times_in_chaos(self.job.plan));
         let mut latest = None;
-        let needed = needed_inputs(self.inputs.len(), |odd, purpose| {
-            let report = self.run(odd, *odd.last()?, purpose)?;
-            Some(latest.insert(report).fails_with(signature))
-        })?;
-        let (failed, undisturbed) = (latest?, self.run(&[], *needed.last()?, Purpose::Narrow)?);
+        let mut fails = |odd: &[usize], length| {
+            let report = latest.insert(self.run(odd, length)?);
+            // A short run may end before the failure has its final form, such as a crash loop.
+            let is_new = |it: &ViolationRecord| !it.expected && !first.fails_with(&it.signature);
+            let has_early_form = length == Length::Short && report.outcome.record.violations.iter().any(is_new);
+            Some(has_early_form || report.fails_with(signature))
+        };
+        let suggested = if can_shorten { needed_inputs(count, 1, Length::Short, &mut fails) } else { None };
+        let needed = suggested.or_else(|| needed_inputs(count, MAX_INPUTS, Length::Planned, &mut fails))?;
+        let (failed, undisturbed) = (latest?, self.run(&[], Length::Planned)?);
         if undisturbed.fails_with(signature) {
             return None;
         }
@@ -89,21 +85,30 @@ impl Runs<'_> {
         })
     }
 
-    /// Runs the plan with the odd inputs at these indexes, until a little after the one at `last`. `None` if the run has no verdict.
-    fn run(&mut self, odd: &[usize], last: usize, purpose: Purpose) -> Option<Report> {
-        let mut plan = self.plan.clone();
-        plan.phases.odd_only = Some(odd.iter().map(|index| self.inputs[*index].name.clone()).collect());
-        plan.phases.ends_early = purpose == Purpose::Narrow;
-        if !has_times_in_chaos(&plan) {
-            let sent = self.inputs[last].at.saturating_sub(plan.phases.chaos_starts().nanos());
-            plan.phases.chaos = plan.phases.chaos.min(plan::Duration::from_millis(sent / 1_000_000).plus(MARGIN));
+    /// Runs the plan with the odd inputs at these indexes. `None` if the run has no verdict.
+    fn run(&mut self, odd: &[usize], length: Length) -> Option<Report> {
+        let mut plan = self.job.plan.clone();
+        let phases = &mut plan.phases;
+        phases.odd_only = Some(odd.iter().map(|index| self.inputs[*index].name.clone()).collect());
+        match length {
+            Length::Short => {
+                let sent = self.inputs[*odd.last()?].at.saturating_sub(phases.chaos_starts().nanos());
+                phases.chaos = phases.chaos.min(plan::Duration::from_millis(sent / 1_000_000).plus(MARGIN));
+                phases.settle = phases.settle.min(SHORT_SETTLE);
+                phases.ends_early = true;
+            }
+            Length::Planned => {}
+            Length::Full => phases.ends_early = false,
         }
-        let is_kept = |retry: &&Retry| purpose == Purpose::Confirm || !matches!(retry, Retry::LongerSettle(_));
+        let retries = self.first.outcome.retries.rsplit(|retry| !retry.is_of_simulation()).next().unwrap_or_default();
+        let is_kept = |retry: &&Retry| length == Length::Full || !matches!(retry, Retry::LongerSettle(_));
+        // With the cache, a crash loop would be repeated from the start.
+        let is_cached = length == Length::Short || odd.is_empty() || !self.first.fails_at_start();
         let job = Job {
-            checkpoints: self.checkpoints,
+            checkpoints: self.job.checkpoints.filter(|_| is_cached),
             repeats_failure: true,
-            retries: self.retries.iter().filter(is_kept).cloned().collect(),
-            ..Job::new(&plan, self.timeout)
+            retries: retries.iter().filter(is_kept).cloned().collect(),
+            ..Job::new(&plan, self.job.timeout)
         };
         self.count += 1;
         let report = self.worker.run(&job).ok()?;
@@ -119,18 +124,24 @@ fn has_times_in_chaos(plan: &Plan) -> bool {
     has_events || times.iter().any(Option::is_some)
 }
 
-/// The indexes of the inputs with which `fails` has last confirmed the failure, in their order. All `count` inputs together fail.
+/// The indexes of up to `limit` inputs with which the last call of `fails` has had the failure. All `count` inputs together have it.
 ///
-/// The last input of the shortest beginning that fails is needed. If it is not enough, the search goes on among those before it.
-fn needed_inputs(count: usize, mut fails: impl FnMut(&[usize], Purpose) -> Option<bool>) -> Option<Vec<usize>> {
+/// Runs of this `length` find the shortest beginning that fails, whose last input is needed. If that is not enough, the search goes
+/// on among those before it. Each input takes at most log2(`count`) + 1 runs, rounded up.
+fn needed_inputs(
+    count: usize,
+    limit: usize,
+    length: Length,
+    mut fails: impl FnMut(&[usize], Length) -> Option<bool>,
+) -> Option<Vec<usize>> {
     let mut needed: Vec<usize> = Vec::new();
     let mut failing = count;
-    while failing > 0 && needed.len() < MAX_INPUTS {
+    while failing > 0 && needed.len() < limit {
         let mut passing = 0;
         while failing - passing > 1 {
             let middle = passing.midpoint(failing);
             let odd: Vec<usize> = (0..middle).chain(needed.iter().copied()).collect();
-            if fails(&odd, Purpose::Narrow)? {
+            if fails(&odd, length)? {
                 failing = middle;
             } else {
                 passing = middle;
@@ -138,7 +149,7 @@ fn needed_inputs(count: usize, mut fails: impl FnMut(&[usize], Purpose) -> Optio
         }
         failing -= 1;
         needed.insert(0, failing);
-        if fails(&needed, Purpose::Confirm)? {
+        if fails(&needed, Length::Full)? {
             return Some(needed);
         }
     }
@@ -196,7 +207,7 @@ mod tests {
     /// Searches 25 inputs, of which each of these sets is enough for the failure. Also returns the number of runs.
     fn search(sets: &[&[usize]]) -> (Option<Vec<usize>>, usize) {
         let mut runs = 0;
-        let needed = needed_inputs(25, |odd, _| {
+        let needed = needed_inputs(25, MAX_INPUTS, Length::Planned, |odd, _| {
             runs += 1;
             Some(sets.iter().any(|set| set.iter().all(|index| odd.contains(index))))
         });
@@ -224,7 +235,7 @@ mod tests {
     #[test]
     fn a_failure_that_no_run_repeats_or_a_run_without_a_verdict_names_no_input() {
         assert_eq!(search(&[]).0, None);
-        assert_eq!(needed_inputs(25, |_, _| None), None);
+        assert_eq!(needed_inputs(25, MAX_INPUTS, Length::Planned, |_, _| None), None);
     }
 
     fn rows(usual: &str, odd: &str) -> String {

@@ -3,7 +3,7 @@
 use outcome::causes::{Cause, Difference};
 use outcome::inputs::{InputSearch, OddInput};
 
-use super::{Explanation, Fix, steps};
+use super::{Explanation, Fix, StepKind, steps};
 
 const ADVICE: &str =
     "Let the service set such an input aside, for example among dead letters, and go on with the next.";
@@ -21,7 +21,12 @@ impl Explanation {
         if !search.difference.is_empty() {
             let difference = Difference { rows: search.difference.clone(), ..Difference::default() };
             self.steps.retain(|step| step.code.is_some());
-            self.steps.splice(..0, steps::of_cause(&Cause { difference, ..Cause::default() }));
+            let mut own = steps::of_cause(&Cause { difference, ..Cause::default() });
+            // A short screen leaves usual steps out, and a repeated step would then look like the only one.
+            for step in own.iter_mut().skip_while(|step| step.kind == StepKind::Usual) {
+                step.kind = step.kind.max(StepKind::Unusual);
+            }
+            self.steps.splice(..0, own);
             self.steps_title = format!("the steps of {}", first.name);
         }
         self
