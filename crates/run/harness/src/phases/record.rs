@@ -26,7 +26,8 @@ impl Driver {
 
         let is_judged = setup_error.is_none() || topology.is_some_and(|it| it.is_judged_after_failed_setup());
         if let Some(violation) = abort.as_ref().and_then(|abort| abort.finding(now)) {
-            judge.finish_early(std::iter::once(violation).chain(components.findings()).collect());
+            // A protocol error has a fix, and may be the reason why its program exits.
+            judge.finish_early(components.findings().chain([violation]).collect());
         } else if abort.is_none() && is_judged {
             let evidence = FinalEvidence {
                 end: EndOfRun { now, disks, reads, last_event },
