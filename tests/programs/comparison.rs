@@ -70,7 +70,7 @@ fn with_odd_inputs() -> String {
 fn a_service_that_stops_at_an_odd_input_fails_and_one_that_skips_it_passes() {
     run("odd-skipped", &service(""), &with_odd_inputs()).assert_ends(0, &["PASS"]);
     run("odd-blocks", &service("[[ -n $id ]] || sleep 999"), &with_odd_inputs())
-        .assert_ends(1, &["An input that has a number in `id` (shop-0:4) leads to this", "fix:"]);
+        .assert_ends(1, &["An input that has a number in `id` (shop-0:4) was shown to cause this", "fix:"]);
 }
 
 #[test]
@@ -79,7 +79,7 @@ fn a_crash_loop_names_the_input_that_fails_alone_and_not_the_last_that_was_sent(
     let exits_late = service("[[ $frame != *'\"note\":7'* ]] || { sleep 5; echo 'TypeError: note'; exit 1; }");
     let phrases = [
         "FAIL: The service app crashes again after each restart",
-        "An input that has a number in `note` (shop-0:6) leads to this",
+        "An input that has a number in `note` (shop-0:6) was shown to cause this",
         "TypeError: note",
         "fix: Let the service set such an input aside",
         "app: POST /charges to payments missing",
@@ -90,7 +90,7 @@ fn a_crash_loop_names_the_input_that_fails_alone_and_not_the_last_that_was_sent(
 #[test]
 fn inputs_that_fail_only_together_are_both_named_and_a_failure_without_any_names_none() {
     run("odd-together", &service("[[ -n $id ]] || (( ++errors < 2 )) || sleep 999"), &with_odd_inputs())
-        .assert_ends(1, &["has a number in `id` (shop-0:4) and one that lacks `id` (shop-0:8) lead to this"]);
+        .assert_ends(1, &["has a number in `id` (shop-0:4) and one that lacks `id` (shop-0:8) together were shown"]);
     run("odd-innocent", &service("[[ $id != o-7 ]] || sleep 999"), &with_odd_inputs())
         .assert_ends(1, &["No odd input was shown to cause this"]);
 }
@@ -112,7 +112,7 @@ const EARLY_ACK: &str = r"[[ $frame == *note* || -z $id ]] || printf 'ACK\nid:%s
 fn a_second_acknowledgement_fails_although_the_flow_holds_unless_it_is_allowed() {
     let phrases = [
         "FAIL: The service app breaks the broker's protocol",
-        "An input that lacks `note` (shop-0:10) leads to this",
+        "An input that lacks `note` (shop-0:10) was shown to cause this",
         "app acknowledged or rejected one delivery twice",
     ];
     let scenario = with_odd_inputs().replace("\"3s\"", "\"9s\"");

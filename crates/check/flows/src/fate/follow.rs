@@ -104,7 +104,7 @@ impl<'a> Follower<'a> {
             detour = find_other_path(case.item, &effects, usual).or_else(|| find_unfinished_row(&effects, usual));
         }
         let has_other_ending = match &detour {
-            Some(detour) => detour.anomaly == Anomaly::EndedOtherwise,
+            Some(detour) => matches!(detour.anomaly, Anomaly::EndedOtherwise | Anomaly::Parked),
             None => !group.mismatches.is_empty(),
         };
         if let Some(evidence) = self.evidence

@@ -36,8 +36,5 @@ impl Explanation {
 fn describe(inputs: &[OddInput]) -> String {
     let named = |input: &OddInput| format!("that {} ({})", input.change, input.name);
     let list = Vec::from_iter(inputs.iter().map(named)).join(" and one ");
-    match inputs {
-        [_] => format!("An input {list} leads to this: the run fails with that odd input alone, and not without it."),
-        _ => format!("An input {list} lead to this: the run fails with those odd inputs alone, and not without them."),
-    }
+    format!("An input {list} {} shown to cause this.", if inputs.len() == 1 { "was" } else { "together were" })
 }
