@@ -1,17 +1,18 @@
-//! Changes each setting that the story can blame for a wait, and checks that the wait changes.
+//! Changes each setting that the story can name for a wait, and checks that the wait changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use plan::System;
+use plan::{Plan, System};
 use serde::Deserialize;
 use sim::RunRequest;
 use state::story::{Wait, wait_settings};
 
-use crate::support::{read_file, resolve_text};
+use crate::support::{Folder, odradek, printed, read_file, resolve_text};
 
 #[derive(Deserialize)]
 struct Cases {
     base: BTreeMap<String, String>,
+    timeouts: BTreeMap<String, BTreeMap<String, TimeoutCase>>,
     #[serde(flatten)]
     by_system: BTreeMap<String, BTreeMap<String, Case>>,
 }
@@ -24,14 +25,23 @@ struct Case {
     effect: Option<String>,
 }
 
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct TimeoutCase {
+    with: Vec<String>,
+}
+
 fn cases() -> Cases {
     toml::from_str(&read_file("tests/cases/waits.toml")).unwrap()
 }
 
-fn waits<'a>(base: &str, changes: impl Iterator<Item = &'a String>) -> Vec<Wait> {
+fn plan<'a>(base: &str, changes: impl Iterator<Item = &'a String>) -> Plan {
     let text = format!("schema = 1\nname = 'waits'\nintent = 'A client waits.'\n{base}");
-    let plan = resolve_text(&text, &Vec::from_iter(changes.map(String::as_str)), 1);
-    sim::run(&plan, RunRequest::default()).unwrap().story.waits
+    resolve_text(&text, &Vec::from_iter(changes.map(String::as_str)), 1)
+}
+
+fn waits<'a>(base: &str, changes: impl Iterator<Item = &'a String>) -> Vec<Wait> {
+    sim::run(&plan(base, changes), RunRequest::default()).unwrap().story.waits
 }
 
 #[test]
@@ -46,7 +56,7 @@ fn every_setting_that_a_wait_can_name_has_a_case() {
 #[test]
 #[ignore = "slow"]
 fn changing_the_setting_that_a_wait_names_shortens_that_wait() {
-    let Cases { base, by_system } = cases();
+    let Cases { base, by_system, .. } = cases();
     for (system, cases) in &by_system {
         for (setting, case) in cases {
             let before = waits(&base[system], case.with.iter());
@@ -63,4 +73,22 @@ fn changing_the_setting_that_a_wait_names_shortens_that_wait() {
             assert!(has_changed, "{system}, {setting}: {blamed:#?} became {remaining:#?}");
         }
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_timeout_that_ends_a_wait_is_found_by_further_runs() {
+    let Cases { base, timeouts, .. } = cases();
+    let mut missed = Vec::new();
+    for (system, cases) in &timeouts {
+        for (setting, case) in cases {
+            let folder = Folder::with_file("timeouts", "plan.toml", plan(&base[system], case.with.iter()).to_toml());
+            odradek(&folder.0, &["run", "plan.toml", "--out", "run"]);
+            let screen = printed(&odradek(&folder.0, &["show", "run", "--why", "wait:1"]));
+            if !screen.split_once("fix:").is_some_and(|(_, fix)| fix.split_whitespace().any(|word| word == setting)) {
+                missed.push(format!("{system}, {setting}: {screen}"));
+            }
+        }
+    }
+    assert!(missed.is_empty(), "{}", missed.join("\n"));
 }

@@ -14,7 +14,7 @@ use runner::files::lines::JsonLines;
 use runner::files::output;
 use runner::resume::key_of;
 use runner::{Job, Pool, Worker};
-use shrink::{Runner, Search, ShrinkTarget};
+use shrink::{Failure, Runner, Search, ShrinkTarget};
 use sorted::Map;
 
 use crate::arguments::Arguments;
@@ -216,7 +216,7 @@ fn shrink(scores: &mut [Score], options: &BenchOptions<'_>) -> Result<(), CliErr
         let target = ShrinkTarget { wanted, schedules: 1 };
         let (mut pool, error) = (Pool::new(jobs), OnceLock::new());
         let runners = pool.workers(attempts).iter_mut().map(|worker| Candidates { worker, timeout, error: &error });
-        let mut search = Search::new(target, runners.collect(), attempts)
+        let mut search = Search::new(target, Vec::from_iter(runners), attempts)
             .map_err(|error| CliError::input(format!("error: {error}")))?;
         let shrunk_plan = search.shrink(found.plan.clone());
         drop(search);
@@ -244,12 +244,15 @@ struct Candidates<'a> {
 }
 
 impl Runner for Candidates<'_> {
-    fn fails(&mut self, plan: &Plan, wanted: &str) -> bool {
+    fn failure(&mut self, plan: &Plan, wanted: &str) -> Option<Failure> {
         match self.worker.run(&Job::new(plan, self.timeout)) {
-            Ok(report) => report.fails_with(wanted),
+            Ok(report) if report.fails_with(wanted) => {
+                Some(Failure { record: report.outcome.record, story: report.outcome.story })
+            }
+            Ok(_) => None,
             Err(error) => {
                 self.error.get_or_init(|| error);
-                false
+                None
             }
         }
     }

@@ -4,7 +4,7 @@ use std::io;
 use std::path::Path;
 
 use plan::Plan;
-use shrink::{Runner, Search, ShrinkTarget, Size};
+use shrink::{Failure, Runner, Search, ShrinkTarget, Size};
 use sim::Outcome;
 use trace::{EventKind, Mode, Name, NodeName};
 
@@ -35,12 +35,14 @@ struct SameFailure<'a> {
 }
 
 impl Runner for SameFailure<'_> {
-    fn fails(&mut self, plan: &Plan, wanted: &str) -> bool {
+    fn failure(&mut self, plan: &Plan, wanted: &str) -> Option<Failure> {
         let run = self.cluster.run_plan(plan, Mode::None);
         let is_known = |outcome: &Outcome| outcome.signature().iter().all(|it| self.signatures.contains(it));
-        run.signature().as_deref() == Some(wanted)
+        let is_same = run.signature().as_deref() == Some(wanted)
             && run.outcome.as_ref().is_ok_and(is_known)
-            && !(self.needs_faults && fails_without_faults(self.cluster, plan, wanted))
+            && !(self.needs_faults && fails_without_faults(self.cluster, plan, wanted));
+        let Outcome { record, story, .. } = run.outcome.ok()?;
+        is_same.then_some(Failure { record, story })
     }
 }
 

@@ -28,6 +28,8 @@ pub struct Finding {
     pub subject: Subject,
     /// The client, group, broker or retry topic that is involved, if the oracle names one. `verdict.json` calls it `subject`.
     pub participant: Option<Name>,
+    /// The number of records or inputs that it stands for; at least 1.
+    pub count: u64,
 }
 
 impl Finding {
@@ -42,6 +44,7 @@ impl Finding {
             evidence: Vec::new(),
             subject: Subject::Run,
             participant: None,
+            count: 1,
         }
     }
 }
@@ -342,8 +345,8 @@ impl Findings<'_> {
             (None, Some(queue)) => Subject::Queue(queue),
             (None, None) => Subject::Run,
         };
-        let ViolationDraft { summary, event, at, evidence, participant, .. } = draft;
-        self.out.push(Finding { oracle: slug, signature, summary, event, at, evidence, subject, participant });
+        let ViolationDraft { summary, event, at, evidence, participant, count, .. } = draft;
+        self.out.push(Finding { oracle: slug, signature, summary, event, at, evidence, subject, participant, count });
     }
 }
 

@@ -128,6 +128,12 @@ pub struct ViolationRecord {
     pub event: u64,
     /// The time since the start of the run, such as `12.482s`.
     pub at: String,
+    /// That time in nanoseconds. Older builds did not record it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub at_ns: Option<u64>,
+    /// The number of records that the violation stands for. Older builds did not record it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub count: Option<u64>,
     /// The violation in one sentence.
     pub summary: String,
     /// The affected partition, as `TOPIC/INDEX`.
@@ -308,6 +314,13 @@ impl RunRecord {
     pub fn causes_of<'a>(&'a self, signature: &'a str) -> impl Iterator<Item = &'a Cause> {
         let of_flows = self.flows.iter().filter_map(move |flow| flow.causes.get(signature));
         of_flows.flatten().chain(self.causes.get(signature))
+    }
+
+    /// This record with all that further runs have added to a repetition of its run.
+    #[must_use]
+    pub fn with_causes_of(self, repeated: &RunRecord) -> RunRecord {
+        let RunRecord { flows, causes, odd_inputs, .. } = repeated.clone();
+        RunRecord { flows, causes, odd_inputs, ..self }
     }
 
     /// The first of [`RunRecord::causes_of`].

@@ -21,7 +21,6 @@ const UNMARKED_FOLDERS: [&str; 2] = ["runs/pytest", "runs/flaw-bench"];
 /// The files to which a sweep appends. They are empty during its first runs.
 const JOURNALS: [&str; 4] = ["results.jsonl", "cells.jsonl", "installed.jsonl", "libraries.jsonl"];
 const TABLES: &str = "crash-points.jsonl";
-const LAST_SWEEP: &str = "last-sweep.json";
 const LEDGER: &str = "ledger.jsonl";
 const HTML_PREFIX: &str = "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
     <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
@@ -119,7 +118,6 @@ fn is_output_file(path: &Path) -> bool {
         _ if JOURNALS.contains(&name) => has(&|text| text.is_empty() || after_key(text).is_some()),
         _ if name == ".gitignore" => has(&|text| text == IGNORE_ALL),
         _ if name == TABLES => has(&|text| text.starts_with("{\"type\":\"crash-points\"")),
-        _ if name == LAST_SWEEP => has(&|text| text.starts_with("{\"summary\":{\"type\":\"summary\"")),
         "jsonl" => has(&|text| {
             name == LEDGER && text.is_empty()
                 || text.starts_with("{\"signature\":\"") && text.contains(",\"first\":{\"date\":\"")
@@ -194,7 +192,6 @@ mod tests {
         let files = [
             ("a/runs/s/", ""),
             ("b/out/results.jsonl", ""),
-            ("b/out/last-sweep.json", "{\"summary\":{\"type\":\"summary\"}}"),
             ("c/.odradek-x/trace", ""),
             ("d/s/1/verdict.json", VERDICT),
         ];

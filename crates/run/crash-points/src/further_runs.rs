@@ -64,8 +64,7 @@ impl Search<'_> {
         let run = |worker: &mut Worker, place: &Place| {
             let directory = &table.member(*place).trial.directory;
             let stored = saved_plan(directory, current).zip(directory::read_record(directory).ok().flatten());
-            let fix =
-                stored.and_then(|(plan, record)| fixes::try_settings(worker, &plan, &record, None, None, timeout));
+            let fix = stored.and_then(|(plan, record)| fixes::try_settings_alone(worker, &plan, &record, timeout));
             Ok::<_, CliError>((*place, fix))
         };
         for (place, fix) in pool.map(&unexplained, run, || ()).unwrap_or_default() {

@@ -1,7 +1,8 @@
 //! Defines a change of a scenario that may prevent a harm.
 
 use outcome::ViolationRecord;
-use plan::Signature;
+use plan::{Plan, Signature};
+use scenario::{Options, Scenario};
 
 /// A change to the cluster, or to one topic, queue or client.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -42,6 +43,12 @@ impl Candidate {
         Candidate { cause: Some(cause), ..self }
     }
 
+    /// Whether both change the same keys of the same element.
+    pub fn has_keys_of(&self, other: &Candidate) -> bool {
+        let keys = |candidate: &Candidate| Vec::from_iter(candidate.settings.iter().map(|(key, _)| key.clone()));
+        (self.section, &self.name, keys(self)) == (other.section, &other.name, keys(other))
+    }
+
     /// The values of `--set`.
     pub fn changes(&self) -> impl Iterator<Item = String> {
         let element =
@@ -56,6 +63,13 @@ impl Candidate {
         let owner = if self.name.is_empty() { "the cluster" } else { &self.name };
         format!("{} for {owner}", settings.collect::<Vec<_>>().join(" and "))
     }
+}
+
+/// The plan with these changes. `None` if that is invalid.
+pub fn apply(plan: &Plan, candidates: &[Candidate]) -> Option<Plan> {
+    let options = Options { set: candidates.iter().flat_map(Candidate::changes).collect(), ..Options::default() };
+    let scenario = Scenario::parse("plan.toml", &plan.to_toml(), &options).ok()?;
+    scenario.resolve(plan.seed, Some(plan.schedule_seed)).ok()
 }
 
 /// Whether a violation's signature begins with one of these.

@@ -2,14 +2,15 @@
 
 use outcome::ViolationRecord;
 use outcome::remedies::kafka::{self as safe, ALL_ACKS, CLEAN_ELECTIONS, EARLIEST_OFFSET, SYNC_EACH_RECORD};
-use plan::{Commit, Consumer, Plan, Producer, Topic, is_idempotent};
+use plan::{Commit, Config, Consumer, Duration, Plan, Producer, Topic, is_idempotent};
 use results::explanation::place_of;
 use state::story::Wait;
 
 use crate::candidate::{Candidate, is_one_of};
 use crate::trial::Proposer;
+use crate::wait::{shorter, with_defaults};
 
-pub const PROPOSER: Proposer = Proposer { for_violation, for_wait };
+pub const PROPOSER: Proposer = Proposer { for_violation, timeouts, other_settings };
 
 fn for_violation(plan: &Plan, violation: &ViolationRecord) -> Vec<Candidate> {
     let is = |signatures: &[&str]| is_one_of(violation, signatures);
@@ -97,24 +98,75 @@ fn with_late_commit(consumer: &Consumer) -> Option<Candidate> {
     Some(Candidate::of("consumer", &consumer.name).key("commit", "after-processing").because(cause))
 }
 
-/// A shorter timeout ends a wait sooner. A change that gives up data, as an unclean election does, is never proposed.
-fn for_wait(plan: &Plan, wait: &Wait, setting: &str) -> Option<Candidate> {
-    let of_consumer = || {
-        let consumer =
-            plan.consumers.iter().find(|it| it.name == wait.client || it.group.as_ref() == Some(&wait.client))?;
-        Some(Candidate::of("consumer", &consumer.name))
-    };
-    Some(match setting {
-        "replica.lag.time.max.ms" | "zookeeper.session.timeout.ms" => Candidate::of_cluster().config((setting, "6s")),
-        "broker.session.timeout.ms" => Candidate::of_cluster().config((setting, "6s")),
-        "session.timeout.ms" | "metadata.max.age.ms" => of_consumer()?.config((setting, "10s")),
-        "max.poll.interval.ms" => of_consumer()?.config((setting, "15s")),
-        "request.timeout.ms" => Candidate::of("producer", &wait.client).config((setting, "5s")),
-        "segment.ms" => Candidate::of("topic", &wait.place).config((setting, "10s")),
-        "transaction.timeout.ms" => {
-            let producer = plan.producers.iter().find(|it| it.topic == wait.place && it.transactions.is_some())?;
-            Candidate::of("producer", &producer.name).config((setting, "10s"))
+/// The timeouts of brokers that have no lower bound.
+const BROKER_TIMEOUTS: [&str; 5] = [
+    "zookeeper.session.timeout.ms",
+    "replica.lag.time.max.ms",
+    "replica.socket.timeout.ms",
+    "controller.quorum.fetch.timeout.ms",
+    "group.initial.rebalance.delay.ms",
+];
+/// The timeouts that producers and consumers both have.
+const CLIENT_TIMEOUTS: [&str; 3] = ["request.timeout.ms", "socket.connection.setup.timeout.ms", "metadata.max.age.ms"];
+
+/// A timeout after which records fail, such as `delivery.timeout.ms`, is never proposed.
+fn timeouts(plan: &Plan, wait: &Wait) -> Vec<Candidate> {
+    let broker = plan.machines().broker_config(1);
+    // A session must outlast one heartbeat, with a margin.
+    let above_heartbeat = |config: &Config, name: &str| Duration::from_millis(config.duration(name).millis() * 3 / 2);
+    let mut candidates = Vec::new();
+    let mut add = |owner: Candidate, config: &Config, names: &[&str], floor: Duration| {
+        if let Some(value) = shorter(config.duration(names[0]), floor, wait) {
+            candidates.push(names.iter().fold(owner, |owner, name| owner.config((name, &value))));
         }
-        _ => return None,
-    })
+    };
+    let floor = above_heartbeat(&broker, "broker.heartbeat.interval.ms");
+    add(Candidate::of_cluster(), &broker, &["broker.session.timeout.ms"], floor);
+    for name in BROKER_TIMEOUTS {
+        add(Candidate::of_cluster(), &broker, &[name], Duration::ZERO);
+    }
+    if readers(plan, wait).any(Consumer::uses_consumer_protocol) {
+        let names = ["group.consumer.session.timeout.ms", "group.consumer.min.session.timeout.ms"];
+        add(Candidate::of_cluster(), &broker, &names, above_heartbeat(&broker, "group.consumer.heartbeat.interval.ms"));
+    }
+    for Consumer { name, config, .. } in readers(plan, wait) {
+        let floor =
+            above_heartbeat(config, "heartbeat.interval.ms").max(broker.duration("group.min.session.timeout.ms"));
+        add(Candidate::of("consumer", name), config, &["session.timeout.ms"], floor);
+        add(Candidate::of("consumer", name), config, &["max.poll.interval.ms"], Duration::ZERO);
+    }
+    for (client, config) in clients(plan, wait) {
+        CLIENT_TIMEOUTS.iter().for_each(|name| add(client.clone(), config, &[name], Duration::ZERO));
+    }
+    for producer in
+        plan.producers.iter().filter(|it| it.topic == wait.place && it.transactions.is_some() && !wait.is_write)
+    {
+        add(Candidate::of("producer", &producer.name), &producer.config, &["transaction.timeout.ms"], Duration::ZERO);
+    }
+    // A topic itself waits for the deletion of its segments.
+    for topic in plan.topics().iter().filter(|it| it.name == wait.place && it.name == wait.client) {
+        add(
+            Candidate::of("topic", &topic.name),
+            &topic.effective_config(plan.machines()),
+            &["segment.ms"],
+            Duration::ZERO,
+        );
+    }
+    candidates
+}
+
+fn other_settings(plan: &Plan, wait: &Wait) -> Vec<Candidate> {
+    clients(plan, wait).iter().flat_map(|(client, config)| with_defaults(plan, client, config)).collect()
+}
+
+/// The consumers that wait, alone or as a group.
+fn readers<'a>(plan: &'a Plan, wait: &'a Wait) -> impl Iterator<Item = &'a Consumer> {
+    plan.consumers.iter().filter(|it| it.name == wait.client || it.group.as_ref() == Some(&wait.client))
+}
+
+/// The clients that wait, with their settings.
+fn clients<'a>(plan: &'a Plan, wait: &'a Wait) -> Vec<(Candidate, &'a Config)> {
+    let writers = plan.producers.iter().filter(|it| it.name == wait.client);
+    let of_writers = writers.map(|it| (Candidate::of("producer", &it.name), &it.config));
+    of_writers.chain(readers(plan, wait).map(|it| (Candidate::of("consumer", &it.name), &it.config))).collect()
 }

@@ -1,14 +1,15 @@
 //! Proposes the settings of queues, their brokers and their clients that may prevent a violation or shorten a wait.
 
 use outcome::ViolationRecord;
-use plan::{Plan, QueueType};
+use plan::{Duration, Kind, Plan, QueueType, Scope};
 use results::explanation::place_of;
 use state::story::Wait;
 
 use crate::candidate::{Candidate, is_one_of};
 use crate::trial::Proposer;
+use crate::wait::shorter;
 
-pub const PROPOSER: Proposer = Proposer { for_violation, for_wait };
+pub const PROPOSER: Proposer = Proposer { for_violation, timeouts, other_settings };
 
 /// The losses that a second copy on another broker prevents.
 const WITHOUT_QUORUM: [&str; 5] = [
@@ -84,17 +85,55 @@ fn of_consumers(plan: &Plan, violation: &ViolationRecord) -> Vec<Candidate> {
     candidates
 }
 
-fn for_wait(_: &Plan, wait: &Wait, setting: &str) -> Option<Candidate> {
-    let client = Candidate::of(if wait.is_write { "producer" } else { "consumer" }, &wait.client);
-    Some(match setting {
-        "heartbeat" => client.key(setting, "5s"),
-        "prefetch" => client.key(setting, "1"),
-        "x-queue-type" => Candidate::of("queue", &wait.place).key("type", "quorum"),
-        "net_ticktime" => Candidate::of_cluster().config((setting, "10")),
-        "wireFormat.idleTimeout" | "wireFormat.maxInactivityDuration" => {
-            Candidate::of_cluster().config((setting, "5s"))
+/// The timeouts of both queue brokers.
+const BROKER_TIMEOUTS: [&str; 5] = [
+    "net_ticktime",
+    "raft.adaptive_failure_detector.poll_interval",
+    "lockAcquireSleepInterval",
+    "wireFormat.idleTimeout",
+    "wireFormat.maxInactivityDuration",
+];
+
+fn timeouts(plan: &Plan, wait: &Wait) -> Vec<Candidate> {
+    let broker = plan.machines().broker_config(1);
+    let of_broker = |name: &str| match plan::find_setting(plan.system(), Scope::Broker, name)?.kind {
+        Kind::Seconds => Some(Duration::from_secs(broker.integer(name).unsigned_abs())),
+        _ => Some(broker.duration(name)),
+    };
+    let mut candidates = Vec::new();
+    let mut add = |owner: Candidate, key: &str, value: Option<Duration>| {
+        let shorter = value.and_then(|value| shorter(value, Duration::ZERO, wait));
+        candidates.extend(shorter.map(|value| owner.key(key, &value)));
+    };
+    for name in BROKER_TIMEOUTS {
+        add(Candidate::of_cluster(), &format!("config.{name}"), of_broker(name));
+    }
+    for producer in plan.producers.iter().filter(|it| it.name == wait.client) {
+        let heartbeat = producer.publisher.as_ref().and_then(|it| it.heartbeat).or_else(|| of_broker("heartbeat"));
+        add(Candidate::of("producer", &producer.name), "heartbeat", heartbeat);
+    }
+    for consumer in plan.consumers.iter().filter(|it| it.name == wait.client) {
+        let heartbeat = consumer.subscriber.as_ref().and_then(|it| it.heartbeat).or_else(|| of_broker("heartbeat"));
+        add(Candidate::of("consumer", &consumer.name), "heartbeat", heartbeat);
+        add(
+            Candidate::of("consumer", &consumer.name),
+            "redelivery_delay",
+            consumer.receiver.as_ref().map(|it| it.redelivery.delay),
+        );
+    }
+    candidates
+}
+
+/// Changes the setting that defines the wait's obstacle.
+fn other_settings(plan: &Plan, wait: &Wait) -> Vec<Candidate> {
+    let Some(setting) = &wait.setting else { return Vec::new() };
+    let queue = Candidate::of("queue", &wait.place);
+    Vec::from_iter(match setting.name.as_str() {
+        "prefetch" => Some(Candidate::of("consumer", &wait.client).key("prefetch", "1")),
+        "x-queue-type" => Some(queue.key("type", "quorum")),
+        "x-quorum-initial-group-size" => {
+            Some(queue.key("arguments.x-quorum-initial-group-size", &plan.machines().brokers.to_string()))
         }
-        "lockAcquireSleepInterval" => Candidate::of_cluster().config((setting, "1s")),
-        _ => return None,
+        _ => None,
     })
 }

@@ -7,11 +7,11 @@ use std::time::Duration;
 use outcome::{Conclusion, RunRecord, ViolationRecord};
 use plan::Plan;
 use results::explanation::{Fix, worst_violation};
-use runner::{Job, Worker};
-use scenario::{Options, Scenario};
+use runner::Worker;
 use state::story::Wait;
 
-use crate::candidate::Candidate;
+use crate::candidate::{Candidate, apply};
+use crate::experiments::{Experiments, RunOptions};
 use crate::source_line::line_of;
 use crate::{MAX_RUNS, Source, kafka, queue};
 
@@ -23,38 +23,77 @@ const REPEAT_ORACLES: [&str; 2] = ["duplicate", "redelivery"];
 /// The candidates of one kind of broker, each list with the likeliest first.
 pub struct Proposer {
     pub for_violation: fn(&Plan, &ViolationRecord) -> Vec<Candidate>,
-    /// Gets a wait with the name of the setting that decides it.
-    pub for_wait: fn(&Plan, &Wait, &str) -> Option<Candidate>,
+    /// The timeouts that may have expired during a wait, each shortened.
+    pub timeouts: fn(&Plan, &Wait) -> Vec<Candidate>,
+    /// The other settings of the client that waits, or of its obstacle.
+    pub other_settings: fn(&Plan, &Wait) -> Vec<Candidate>,
 }
 
-/// Tries the candidates for a run's worst violation. Returns the cause, if the fix shows it, and the fix. `None` if none helps.
-pub fn try_settings(
+impl Proposer {
+    pub fn of(plan: &Plan) -> Proposer {
+        if plan.queueing().queues.is_empty() { kafka::PROPOSER } else { queue::PROPOSER }
+    }
+}
+
+/// The result of trying settings.
+#[derive(Default)]
+pub struct Remedy {
+    /// The sentences that explain the harm, if the fix shows them.
+    pub cause: Option<String>,
+    pub fix: Option<Fix>,
+    /// Whether all candidates for a wait were run, and none has helped.
+    pub is_absent: bool,
+}
+
+/// Tries only the settings for a run's worst violation. Returns the cause, if the fix shows it, and the fix.
+pub fn try_settings_alone(
     worker: &mut Worker,
     plan: &Plan,
     record: &RunRecord,
-    wait: Option<&Wait>,
-    source: Option<Source<'_>>,
     timeout: Duration,
 ) -> Option<(Option<String>, Fix)> {
     // A historical bug is its own cause, and a run on an original takes minutes.
     if !plan.has_cluster() || !plan.machines().flaws.is_empty() || plan.original.is_selected() {
         return None;
     }
-    let violation = worst_violation(record)?;
-    let candidates = propose(plan, record, wait);
+    let options = RunOptions { timeout, checkpoints: None, progress: None };
+    let experiments = &mut Experiments::new(std::slice::from_mut(worker), options);
+    let remedy = try_settings(experiments, plan, record, &worst_violation(record)?.signature, None)?;
+    Some((remedy.cause, remedy.fix?))
+}
+
+/// Tries the candidates for the violation with this signature. `None` if none helps.
+pub fn try_settings(
+    experiments: &mut Experiments<'_>,
+    plan: &Plan,
+    record: &RunRecord,
+    signature: &str,
+    source: Option<Source<'_>>,
+) -> Option<Remedy> {
+    let violation = record.violations.iter().find(|it| it.signature == signature)?;
+    let candidates = propose(plan, record, violation);
     // The last run has all candidates together.
     let mut attempts: Vec<&[Candidate]> = candidates.chunks(1).take(MAX_RUNS - 1).collect();
     if candidates.len() > 1 {
         attempts.push(&candidates);
     }
+    experiments.runs.allow(MAX_RUNS);
     let mut partial = None;
-    for candidates in attempts {
-        let Some(changed) = run_with(worker, plan, candidates, timeout) else { continue };
-        if changed.conclusion() == Conclusion::Pass {
-            return Some(describe(candidates, "passes", source));
+    for (index, candidates) in attempts.iter().enumerate() {
+        let Some(changed) = apply(plan, candidates) else { continue };
+        let next = attempts[index + 1..].iter().filter_map(|candidates| apply(plan, candidates));
+        let Some(report) = experiments.report(&changed, next).ok()? else { continue };
+        let changed = &report.outcome.record;
+        if !violation.expected && changed.conclusion() == Conclusion::Pass {
+            return Some(describe(candidates, "the same seed passes", source));
         }
-        if let Some(remaining) = remaining_failure(record, violation, &changed) {
-            let result = format!("no longer has this failure, but fails the check {}", remaining.oracle);
+        if violation.expected && changed.violations.is_empty() && changed.missed_fault().is_none() {
+            return Some(describe(candidates, "the same seed has no violation", source));
+        }
+        if !violation.expected
+            && let Some(remaining) = remaining_failure(record, violation, changed)
+        {
+            let result = format!("the same seed no longer has this failure, but fails the check {}", remaining.oracle);
             partial.get_or_insert(describe(candidates, &result, source));
         }
     }
@@ -82,21 +121,12 @@ fn remaining_failure<'a>(
     }
 }
 
-fn propose(plan: &Plan, record: &RunRecord, wait: Option<&Wait>) -> Vec<Candidate> {
-    let proposer = if plan.queueing().queues.is_empty() { kafka::PROPOSER } else { queue::PROPOSER };
-    let unexpected = record.violations.iter().filter(|violation| !violation.expected);
-    let mut violations: Vec<&ViolationRecord> = unexpected.collect();
-    let worst = worst_violation(record).map(|violation| &violation.oracle);
-    violations.sort_by_key(|violation| Some(&violation.oracle) != worst);
-    let mut proposed: Vec<Candidate> = violations.iter().flat_map(|it| (proposer.for_violation)(plan, it)).collect();
-    if proposed.is_empty()
-        && let Some(wait) = wait
-        && let Some(setting) = &wait.setting
-    {
-        proposed.extend((proposer.for_wait)(plan, wait, &setting.name));
-    }
+fn propose(plan: &Plan, record: &RunRecord, first: &ViolationRecord) -> Vec<Candidate> {
+    let mut violations: Vec<&ViolationRecord> =
+        record.violations.iter().filter(|violation| violation.expected == first.expected).collect();
+    violations.sort_by_key(|violation| violation.oracle != first.oracle);
     let mut candidates = Vec::new();
-    for candidate in proposed {
+    for candidate in violations.iter().flat_map(|it| (Proposer::of(plan).for_violation)(plan, it)) {
         // A program has its settings in its own files.
         if plan.program(&candidate.name).is_none() && !candidates.contains(&candidate) {
             candidates.push(candidate);
@@ -105,25 +135,22 @@ fn propose(plan: &Plan, record: &RunRecord, wait: Option<&Wait>) -> Vec<Candidat
     candidates
 }
 
-/// `None` if the changed plan is invalid or cannot be run.
-fn run_with(worker: &mut Worker, plan: &Plan, candidates: &[Candidate], timeout: Duration) -> Option<RunRecord> {
-    let options = Options { set: candidates.iter().flat_map(Candidate::changes).collect(), ..Options::default() };
-    let scenario = Scenario::parse("plan.toml", &plan.to_toml(), &options).ok()?;
-    let changed = scenario.resolve(plan.seed, Some(plan.schedule_seed)).ok()?;
-    Some(worker.run(&Job::new(&changed, timeout)).ok()?.outcome.record)
+fn describe(candidates: &[Candidate], result: &str, source: Option<Source<'_>>) -> Remedy {
+    let causes: Vec<&str> = candidates.iter().filter_map(|candidate| candidate.cause.as_deref()).collect();
+    let cause = if causes.is_empty() { None } else { Some(causes.join(" ")) };
+    Remedy { cause, fix: Some(describe_fix(candidates, result, source)), is_absent: false }
 }
 
-fn describe(candidates: &[Candidate], result: &str, source: Option<Source<'_>>) -> (Option<String>, Fix) {
+/// `result` is a sentence about the run that had the changes.
+pub fn describe_fix(candidates: &[Candidate], result: &str, source: Option<Source<'_>>) -> Fix {
     let with_line = |candidate: &Candidate| {
         let place = source.and_then(|(file, text)| Some(format!(" ({file}:{})", line_of(text, candidate)?)));
         candidate.describe() + &place.unwrap_or_default()
     };
     let changes: Vec<String> = candidates.iter().map(with_line).collect();
-    let fix = Fix {
-        text: format!("{}. With that, the same seed {result}.", changes.join(", and ")),
+    Fix {
+        text: format!("{}. With that, {result}.", changes.join(", and ")),
         tried: candidates.iter().flat_map(Candidate::changes).collect(),
         setting: None,
-    };
-    let causes: Vec<&str> = candidates.iter().filter_map(|candidate| candidate.cause.as_deref()).collect();
-    (if causes.is_empty() { None } else { Some(causes.join(" ")) }, fix)
+    }
 }

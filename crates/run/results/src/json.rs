@@ -38,7 +38,6 @@ impl_json!(
     Vec<outcome::FlowRecord>,
     state::story::Story,
     Option<crate::explanation::Explanation>,
-    crate::sweep::LastSweep,
     crate::sweep::Line,
     crate::crash_points::Table,
     crate::crash_points::Cell,

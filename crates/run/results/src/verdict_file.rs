@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use outcome::{Measures, RunRecord, Warning};
 use serde::{Deserialize, Serialize};
+use state::story::Wait;
 
 use crate::explanation::Explanation;
 
@@ -22,6 +23,9 @@ pub struct VerdictFile<Record = RunRecord> {
     /// The figures for a comparison with other systems, if the scenario makes one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub measures: Option<Measures>,
+    /// The long waits, as the story has them. Older builds did not record them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub waits: Vec<Wait>,
     /// The commit of the build. Older builds did not record it.
     pub commit: Option<String>,
     /// The scenario that the directory belongs to.

@@ -45,29 +45,30 @@ pub struct Job<'a> {
     pub inspection: Option<stacks::Inspection>,
     /// The reasons for which an earlier run of the plan was repeated. This run begins with its last attempt.
     pub retries: Vec<sim::retries::Retry>,
+    /// See [`harness::options::Extras::harmless_faults`].
+    pub harmless_faults: Vec<String>,
 }
 
 impl<'a> Job<'a> {
     /// A run without a trace.
     pub fn new(plan: &'a Plan, timeout: Duration) -> Job<'a> {
-        let (trace_file, variant, is_measured, has_coverage, again, warning, checkpoints, full_settle_trace) =
-            Default::default();
         Job {
             plan,
             timeout,
             is_tentative: false,
             trace: Mode::None,
-            trace_file,
-            variant,
-            is_measured,
-            has_coverage,
-            again,
-            warning,
-            checkpoints,
+            trace_file: None,
+            variant: None,
+            is_measured: false,
+            has_coverage: false,
+            again: String::new(),
+            warning: None,
+            checkpoints: None,
             repeats_failure: false,
-            full_settle_trace,
+            full_settle_trace: None,
             inspection: None,
             retries: Vec::new(),
+            harmless_faults: Vec::new(),
         }
     }
 

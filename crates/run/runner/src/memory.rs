@@ -33,6 +33,15 @@ pub fn originals_that_fit(plan: &Plan) -> Option<usize> {
     Some(usize::try_from(runs).unwrap_or(usize::MAX).max(1))
 }
 
+/// The number of further runs of this plan that may go on at once: one for each core, as far as they fit into the memory.
+pub fn max_jobs(plan: &Plan) -> usize {
+    let cores = crate::pool::size(None).min(originals_that_fit(plan).unwrap_or(usize::MAX));
+    let fit = |jobs: &usize| {
+        limit().is_none_or(|limit| scenario::exceeds_resident_memory(plan, limit / *jobs as u64, false).is_none())
+    };
+    (1..=cores).rev().find(fit).unwrap_or(1)
+}
+
 fn original_nodes(plan: &Plan) -> u64 {
     let quorum = plan.quorum();
     let nodes = plan.machines().brokers + quorum.zookeepers + if quorum.combined { 0 } else { quorum.controllers };

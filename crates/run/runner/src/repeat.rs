@@ -30,10 +30,8 @@ impl Worker {
             (adds_trace && report.error.is_none()).then(|| self.run(&job.traced(draft.trace()))).transpose()?;
         let mut traced = traced.filter(|traced| traced.error.is_none());
         if let Some(traced) = &mut traced {
-            if let Some((explanation, of_trace)) = report.explanation.as_mut().zip(traced.explanation.take())
-                && explanation.steps.is_empty()
-            {
-                explanation.steps = of_trace.steps;
+            if let Some((explanation, of_trace)) = report.explanation.as_mut().zip(traced.explanation.take()) {
+                explanation.adopt_steps(of_trace);
             }
             traced.explanation.clone_from(&report.explanation);
             report.same = Some(traced.outcome.record.fingerprint == report.outcome.record.fingerprint);

@@ -1,25 +1,46 @@
-//! Shrinks a failing plan by delta debugging (Zeller and Hildebrandt, TSE 2002). A smaller plan is accepted if it fails
-//! with the same signature under any of a few schedule seeds.
+//! Finds the faults that a harm needs, and shrinks a failing plan. A smaller plan is accepted if it fails with the same
+//! signature under any of a few schedule seeds.
 //!
 //! Candidates have a fixed order, and the first that fails is taken, whichever runner finishes first.
 
+mod faults;
+mod harm;
+mod minimize;
 mod programs;
 mod queue;
 mod reductions;
+mod runs;
+mod subset;
 mod user_services;
 
-use std::collections::BTreeSet;
 use std::fmt;
 
+use outcome::RunRecord;
 use plan::{Plan, SEED_LIMIT, Terms};
+use state::story::Story;
+
+pub use self::faults::FaultSearch;
+pub use self::harm::Harm;
+pub use self::minimize::minimize;
+pub use self::runs::{LimitReached, RunFn, Runs};
 
 /// Runs plans, one at a time.
 pub trait Runner: Send {
-    /// Runs the plan and returns whether it fails with `signature`.
-    fn fails(&mut self, plan: &Plan, signature: &str) -> bool;
+    /// Runs the plan, and returns its result if it fails with `signature`.
+    fn failure(&mut self, plan: &Plan, signature: &str) -> Option<Failure>;
+}
+
+/// The result of a run that has failed. Both parts are empty if it broke.
+#[derive(Clone, Debug, Default)]
+pub struct Failure {
+    /// The verdict and the violations.
+    pub record: RunRecord,
+    /// The faults and the waits.
+    pub story: Story,
 }
 
 /// The failure that a smaller plan must reproduce.
+#[derive(Clone)]
 pub struct ShrinkTarget {
     /// The failure's signature.
     pub wanted: String,
@@ -27,16 +48,18 @@ pub struct ShrinkTarget {
     pub schedules: u64,
 }
 
+/// A candidate with the first schedule seed that reproduces the failure, if one does.
+type Reproduction = Option<(Plan, Failure)>;
+
 impl ShrinkTarget {
-    /// Returns the plan with the first schedule seed that reproduces the failure.
-    fn fails(&self, plan: &Plan, runner: &mut impl Runner) -> Option<Plan> {
+    fn reproduce(&self, plan: &Plan, runner: &mut impl Runner) -> Reproduction {
         for attempt in 0..self.schedules {
             let mut candidate = plan.clone();
             candidate.schedule_seed = (plan.schedule_seed + attempt * 7_919) % SEED_LIMIT;
             // A candidate may be invalid: an expectation may name something that was removed.
             scenario::parse_plan("plan.toml", &candidate.to_toml()).ok()?;
-            if runner.fails(&candidate, &self.wanted) {
-                return Some(candidate);
+            if let Some(failure) = runner.failure(&candidate, &self.wanted) {
+                return Some((candidate, failure));
             }
         }
         None
@@ -93,13 +116,9 @@ impl fmt::Display for Size {
 }
 
 /// A search for a minimal plan that reproduces a failure.
-pub struct Search<R> {
+pub struct Search<'a> {
     target: ShrinkTarget,
-    runners: Vec<R>,
-    /// The TOML of the candidates that did not reproduce the failure. They are not tried again.
-    passing_candidates: BTreeSet<String>,
-    attempts: usize,
-    max_attempts: usize,
+    runs: Runs<'a, Reproduction>,
     user_services: Vec<String>,
 }
 
@@ -116,55 +135,44 @@ impl fmt::Display for NothingToShrink {
 
 impl std::error::Error for NothingToShrink {}
 
-impl<R: Runner> Search<R> {
+impl<'a> Search<'a> {
     /// Creates a search that uses the runners in parallel and stops after `max_attempts` candidates.
     ///
     /// # Errors
     /// If the signature begins with `missing/`: any plan without faults would reproduce it.
-    pub fn new(target: ShrinkTarget, runners: Vec<R>, max_attempts: usize) -> Result<Search<R>, NothingToShrink> {
-        assert!(!runners.is_empty(), "a search needs at least one runner");
-        match target.wanted.starts_with("missing/") {
-            true => Err(NothingToShrink),
-            false => {
-                let (passing_candidates, user_services) = (BTreeSet::new(), Vec::new());
-                Ok(Search { target, runners, passing_candidates, attempts: 0, max_attempts, user_services })
-            }
+    pub fn new(
+        target: ShrinkTarget,
+        runners: Vec<impl Runner + 'a>,
+        max_attempts: usize,
+    ) -> Result<Search<'a>, NothingToShrink> {
+        if plan::Signature(&target.wanted).oracle() == "missing" {
+            return Err(NothingToShrink);
         }
+        let mut functions: Vec<RunFn<'a, Reproduction>> = Vec::new();
+        for mut runner in runners {
+            let target = target.clone();
+            functions.push(Box::new(move |plan| target.reproduce(plan, &mut runner)));
+        }
+        Ok(Search { target, runs: Runs::new(functions, max_attempts), user_services: Vec::new() })
     }
 
     /// Names the producers and consumers that the runners replace with the user's code. [`Search::shrink`] then keeps
     /// them, all topics, the cluster and the settle phase.
     #[must_use]
-    pub fn with_user_services(self, user_services: Vec<String>) -> Search<R> {
+    pub fn with_user_services(self, user_services: Vec<String>) -> Search<'a> {
         Search { user_services, ..self }
     }
 
     /// Returns the number of candidates tried so far.
     pub fn attempts(&self) -> usize {
-        self.attempts
+        self.runs.count()
     }
 
     /// Returns the first of the candidates, in their order, that reproduces the failure.
     pub fn first_failing(&mut self, candidates: Vec<Plan>) -> Option<Plan> {
-        let count = self.runners.len();
-        let untried: Vec<Plan> =
-            candidates.into_iter().filter(|plan| !self.passing_candidates.contains(&plan.to_toml())).collect();
-        for batch in untried.chunks(count) {
-            if self.attempts >= self.max_attempts {
-                return None;
-            }
-            self.attempts += batch.len();
-            let target = &self.target;
-            let found: Vec<Option<Plan>> = std::thread::scope(|scope| {
-                let pairs = self.runners.iter_mut().zip(batch);
-                let runs: Vec<_> = pairs.map(|(runner, plan)| scope.spawn(|| target.fails(plan, runner))).collect();
-                runs.into_iter().map(|run| run.join().expect("a runner does not panic")).collect()
-            });
-            for (plan, failed) in batch.iter().zip(found) {
-                match failed {
-                    Some(smaller) => return Some(smaller),
-                    None => self.passing_candidates.insert(plan.to_toml()),
-                };
+        for (index, candidate) in candidates.iter().enumerate() {
+            if let Some((plan, _)) = self.runs.get(candidate, candidates[index + 1..].iter().cloned()).ok()? {
+                return Some(plan.clone());
             }
         }
         None
@@ -188,7 +196,7 @@ impl<R: Runner> Search<R> {
             // A different schedule seed alone is not progress.
             let mut reseeded = before;
             reseeded.schedule_seed = best.schedule_seed;
-            if best == reseeded || self.attempts >= self.max_attempts {
+            if best == reseeded {
                 return best;
             }
         }
@@ -229,21 +237,34 @@ impl<R: Runner> Search<R> {
         best
     }
 
-    /// ddmin: removes ever smaller parts of the list of faults.
     fn fewer_faults(&mut self, plan: Plan) -> Plan {
-        let mut best = plan;
-        let mut parts = 1;
-        while !best.faults.is_empty() {
-            match self.first_failing(reductions::without_parts(&best, parts)) {
-                Some(smaller) => {
-                    best = smaller;
-                    parts = parts.saturating_sub(1).max(1);
-                }
-                None if parts >= best.faults.len() => return best,
-                None => parts = (parts * 2).min(best.faults.len()),
-            }
-        }
-        best
+        // The faults that were removed before the attempts ran out stay removed.
+        let smallest = self.search_faults(&plan, |search| {
+            search.reduce().ok();
+            search.smallest().cloned()
+        });
+        self.first_failing(Vec::from_iter(smallest.flatten())).unwrap_or(plan)
+    }
+
+    /// Whether the failure of a shrunk plan disappears with other random numbers.
+    pub fn depends_on_chance(&mut self, plan: &Plan) -> bool {
+        self.search_faults(plan, |search| search.confirm() == Ok(false)).unwrap_or(false)
+    }
+
+    /// `None` if the attempts have run out.
+    fn search_faults<T>(
+        &mut self,
+        plan: &Plan,
+        work: impl FnOnce(&mut FaultSearch<'_, 'a, Reproduction>) -> T,
+    ) -> Option<T> {
+        let (plan, Failure { record, story }) = self.runs.get(plan, []).ok()?.clone()?;
+        let violation = record.violations.iter().find(|it| it.signature == self.target.wanted && it.at_ns.is_some());
+        let harm = violation.map(|violation| Harm::of_violation(&plan, &record, violation));
+        let has_harm = |result: &Reproduction| {
+            let Some((_, other)) = result else { return false };
+            harm.as_ref().is_none_or(|harm| harm.is_in(&other.record, &other.story))
+        };
+        Some(work(&mut FaultSearch::new(&plan, harm.as_ref().map(|harm| (harm, &story)), &mut self.runs, &has_harm)))
     }
 }
 
@@ -255,12 +276,12 @@ mod tests {
     struct NeedsCrash;
 
     impl Runner for NeedsCrash {
-        fn fails(&mut self, plan: &Plan, _: &str) -> bool {
-            plan.faults.iter().any(|fault| fault.kind.name() == "crash")
+        fn failure(&mut self, plan: &Plan, _: &str) -> Option<Failure> {
+            plan.faults.iter().any(|fault| fault.kind.name() == "crash").then(Failure::default)
         }
     }
 
-    fn search(wanted: &str) -> Result<Search<NeedsCrash>, NothingToShrink> {
+    fn search(wanted: &str) -> Result<Search<'static>, NothingToShrink> {
         Search::new(ShrinkTarget { wanted: wanted.into(), schedules: 1 }, vec![NeedsCrash, NeedsCrash], 1_000)
     }
 

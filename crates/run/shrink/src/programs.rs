@@ -32,7 +32,7 @@ fn single_nodes(plan: &Plan) -> Vec<Plan> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Runner, Search, ShrinkTarget};
+    use crate::{Failure, Runner, Search, ShrinkTarget};
 
     const BILLING: &str = r#"
         schema = 1
@@ -56,8 +56,8 @@ mod tests {
     struct NeedsKill;
 
     impl Runner for NeedsKill {
-        fn fails(&mut self, plan: &Plan, _: &str) -> bool {
-            plan.faults.iter().any(|fault| fault.kind.name() == "kill-client")
+        fn failure(&mut self, plan: &Plan, _: &str) -> Option<Failure> {
+            plan.faults.iter().any(|fault| fault.kind.name() == "kill-client").then(Failure::default)
         }
     }
 

@@ -79,7 +79,7 @@ pub fn fit_to_brokers(plan: &mut Plan) {
 
 #[cfg(test)]
 mod tests {
-    use crate::{Runner, Search, ShrinkTarget, Size};
+    use crate::{Failure, Runner, Search, ShrinkTarget, Size};
 
     use super::*;
 
@@ -99,8 +99,8 @@ mod tests {
     struct NeedsMail;
 
     impl Runner for NeedsMail {
-        fn fails(&mut self, plan: &Plan, _: &str) -> bool {
-            plan.has_writer("mail")
+        fn failure(&mut self, plan: &Plan, _: &str) -> Option<Failure> {
+            plan.has_writer("mail").then(Failure::default)
         }
     }
 
@@ -138,9 +138,9 @@ mod tests {
     struct NeedsSubscription;
 
     impl Runner for NeedsSubscription {
-        fn fails(&mut self, plan: &Plan, _: &str) -> bool {
+        fn failure(&mut self, plan: &Plan, _: &str) -> Option<Failure> {
             assert_eq!(scenario::parse_plan("plan.toml", &plan.to_toml()).ok().as_ref(), Some(plan));
-            plan.has_writer("mailer-0:VirtualTopic.V")
+            plan.has_writer("mailer-0:VirtualTopic.V").then(Failure::default)
         }
     }
 

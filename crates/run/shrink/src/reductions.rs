@@ -87,18 +87,6 @@ fn half(duration: Duration, min_ms: u64) -> Duration {
     Duration::from_millis((duration.millis() / 2).max(min_ms.min(duration.millis())))
 }
 
-/// Splits the faults into `parts` equal chunks, and returns the plan without each chunk.
-pub fn without_parts(plan: &Plan, parts: usize) -> Vec<Plan> {
-    let count = plan.faults.len();
-    let size = count.div_ceil(parts.max(1));
-    (0..count)
-        .step_by(size.max(1))
-        // Remove the last faults first: those after the failure cannot matter.
-        .rev()
-        .filter_map(|from| candidate_with(plan, |plan| drop(plan.faults.drain(from..(from + size).min(count)))))
-        .collect()
-}
-
 /// Removes notes and conditions, because they refer to topics and clients that could otherwise be removed.
 pub fn without_expectations(plan: &Plan) -> Vec<Plan> {
     let simple = candidate_with(plan, |plan| {

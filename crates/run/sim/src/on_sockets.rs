@@ -29,7 +29,7 @@ pub(crate) fn run(
     program_harness::check_real_plan(plan).map_err(RunError::Program)?;
     let world_options = host::real::WorldOptions { seed: plan.seed, trace: request.trace, data };
     let owned_plan = plan.clone();
-    let (sink, progress, extras) = (request.sink.clone(), request.progress.clone(), request.extras);
+    let (sink, progress, extras) = (request.sink.clone(), request.progress.clone(), request.extras.clone());
     let run = move |world: RealWorld| {
         if let Some(sink) = sink {
             world.stream_events(sink);

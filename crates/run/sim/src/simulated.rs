@@ -89,7 +89,7 @@ pub(crate) fn simulate(
     let sink = request.sink.clone().filter(|_| plan.expect.flows.is_empty() || plan.max_extension().nanos() == 0);
     let user_services = request.user_services.clone();
     let (cache, inspection) = (request.cache.clone(), request.inspection.clone());
-    let (progress, extras) = (request.progress.clone(), request.extras);
+    let (progress, extras) = (request.progress.clone(), request.extras.clone());
     let (original, mode) = (original.cloned(), if is_batched { JudgeMode::Batched } else { JudgeMode::Immediate });
     let run = move |world: host::sim::World| {
         stream_events(&world, &plan, sink);

@@ -1,10 +1,12 @@
 //! Aggregates the results of a sweep as they arrive. Only the key and the seed of a passing run are kept, so ten thousand
 //! runs need hardly more memory than ten. Runs may arrive in any order, and more than once.
 
+use std::cmp::Reverse;
 use std::time::Duration;
 
 use outcome::{CheckKind, CheckRecord, Checks, RunRecord, Verdict};
 use results::Key;
+use results::explanation::Explanation;
 use results::programs::Warnings;
 use results::sweep::{Line, Signature, Summary};
 use results::variants::Rows;
@@ -40,6 +42,9 @@ impl Aggregate {
         line.states.iter().for_each(|states| self.states.add_states(Some(line.seed()), states));
         line.guided.iter().for_each(|guided| self.states.add_states(None, &guided.corpus_states));
         if !self.seen.insert(line.key) {
+            // A second line of a run has its completed explanation.
+            self.overall.update_worst(line);
+            self.by_name.entry(line.name()).or_default().update_worst(line);
             return;
         }
         if line.states.is_some() {
@@ -72,6 +77,12 @@ impl Aggregate {
     /// Whether runs have passed, and no more can be said since none had a fault.
     pub fn lacks_faults(&self) -> bool {
         !self.has_fault && self.overall.passed > 0 && self.failing.is_empty()
+    }
+
+    /// The worst run of each signature, the most frequent signature first.
+    pub fn worst_runs(&self) -> impl Iterator<Item = &Line> {
+        let groups = &self.overall.signatures;
+        self.overall.signatures().into_iter().map(|(failure, _)| &*groups[&failure.signature].worst)
     }
 
     /// The runs that did not pass.
@@ -163,6 +174,8 @@ struct FailureGroup {
     signature: Signature,
     key: Key,
     wall: Duration,
+    /// The run with the largest harm; of several, that with the lowest seed.
+    worst: Box<Line>,
 }
 
 impl FailureGroup {
@@ -174,6 +187,7 @@ impl FailureGroup {
             scenario: line.name(),
             count: 0,
             first_seed: record.seed,
+            worst_seed: record.seed,
             fastest_seed: record.seed,
             fastest_seconds: record.wall_seconds,
             summary: record.reason.clone(),
@@ -183,7 +197,21 @@ impl FailureGroup {
             again: format!("run {}", line.run_arguments()),
             save: save_arguments(line),
         };
-        FailureGroup { signature, key: line.key, wall: Duration::ZERO }
+        FailureGroup { signature, key: line.key, wall: Duration::ZERO, worst: Box::new(line.clone()) }
+    }
+
+    /// Makes a run the worst if it is. The explanation is always that of the worst run.
+    fn update_worst(&mut self, line: &Line) {
+        let rank = |line: &Line| {
+            let is_complete = line.explanation.as_ref().is_some_and(|it| it.is_complete);
+            let severity = line.explanation.as_ref().map(Explanation::severity);
+            (severity, Reverse((line.record.seed, line.name(), line.key)), is_complete)
+        };
+        if rank(line) > rank(&self.worst) {
+            *self.worst = line.clone();
+        }
+        self.signature.worst_seed = self.worst.record.seed;
+        self.signature.explanation.clone_from(&self.worst.explanation);
     }
 }
 
@@ -236,16 +264,18 @@ impl Counts {
         let ordering = record.wall_seconds.total_cmp(&failure.fastest_seconds);
         let ordering = ordering
             .then_with(|| (&name, record.seed, line.key).cmp(&(&failure.scenario, failure.fastest_seed, group.key)));
-        let candidates = [&failure.explanation, &line.explanation].into_iter().flatten();
-        let completed = candidates.filter(|it| it.has_further_runs()).min_by_key(|it| &it.command).cloned();
         if ordering.is_lt() {
             let (count, first_seed) = (failure.count, failure.first_seed);
             let FailureGroup { signature, key, .. } = FailureGroup::new(failure.signature.clone(), line);
             *failure = Signature { count, first_seed, ..signature };
             group.key = key;
         }
-        if completed.is_some() {
-            failure.explanation = completed;
+        group.update_worst(line);
+    }
+
+    fn update_worst(&mut self, line: &Line) {
+        if let Some(group) = line.signature().and_then(|signature| self.signatures.get_mut(&signature)) {
+            group.update_worst(line);
         }
     }
 

@@ -74,6 +74,7 @@ pub fn run_items(
             finished.line.guided = Some(Guided {
                 seed: candidate.seed,
                 option: continue_option(&candidate.lineage.steps),
+                steps: candidate.lineage.steps.iter().map(|step| (step.seed, step.at_ms)).collect(),
                 corpus_states: std::mem::take(&mut corpus_states),
             });
             on_result(finished)?;
@@ -83,9 +84,8 @@ pub fn run_items(
 }
 
 fn item<'a>(items: &Items<'a>, candidate: &Candidate) -> Item<'a> {
-    let mut item = items.item(candidate.scenario, candidate.lineage.seed);
-    item.arguments += &continue_option(&candidate.lineage.steps);
-    Item { seed: candidate.seed, continuations: candidate.lineage.steps.clone(), ..item }
+    let item = items.item(candidate.scenario, candidate.lineage.seed).continued(candidate.lineage.steps.clone());
+    Item { seed: candidate.seed, ..item }
 }
 
 fn observe(Finished { line, coverage, .. }: &Finished) -> Observation {

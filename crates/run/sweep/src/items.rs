@@ -28,6 +28,12 @@ pub struct Item<'a> {
 }
 
 impl Item<'_> {
+    /// The run of the plan with these changes of a guided sweep.
+    pub fn continued(mut self, continuations: Vec<Continuation>) -> Self {
+        self.arguments += &directory::continue_option(&continuations);
+        Item { continuations, ..self }
+    }
+
     /// The command that repeats the run.
     pub fn again(&self) -> String {
         format!("odradek run {}", self.arguments)

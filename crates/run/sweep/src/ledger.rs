@@ -15,6 +15,9 @@ use runner::files::{input, output};
 use serde::{Deserialize, Serialize};
 use sorted::{Map, Set};
 
+/// The ledger of a sweep without `--ledger`.
+pub const DEFAULT_PATH: &str = "runs/ledger.jsonl";
+
 pub const LEDGER: output::Kind = output::Kind("a ledger", |file| read(file).is_ok());
 
 /// A run that showed a failure.
@@ -121,6 +124,15 @@ pub fn update(path: &Path, failing: &[FailedRun], now: SystemTime) -> Result<Kno
         entries.values().map(json_line).collect()
     })?;
     Ok(known)
+}
+
+/// The signatures of a recorded sweep that other sweeps have had too. `None` if the ledger lacks one of its failures.
+pub fn known(path: &Path, failing: &[FailedRun]) -> Result<Option<Set<String>>, CliError> {
+    let mut entries = read(path)?;
+    if !failing.iter().all(|it| entries.get(&it.signature).is_some_and(|entry| entry.runs.contains(&it.run))) {
+        return Ok(None);
+    }
+    Ok(Some(record_failures(&mut entries, failing, "").keys().cloned().collect()))
 }
 
 fn record_failures(entries: &mut Map<String, Entry>, failing: &[FailedRun], date: &str) -> KnownFailures {

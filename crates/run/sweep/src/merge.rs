@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use results::Key;
+use results::page::Merged;
 use results::sweep::Line;
 use runner::error::CliError;
 use runner::programs::files::{self, Hashes};
@@ -53,6 +54,26 @@ pub fn merge(present: &[&PathBuf], absent: &[&PathBuf]) -> Result<Swept, CliErro
         missing = coverage.unexplained();
     }
     Ok(Swept { aggregate, total: coverage.total(), missing, warnings: versions.warnings(), reused: 0 })
+}
+
+/// Concludes one folder's results for its page. Those of a single shard are judged as its sweep has judged them.
+pub fn merge_for_page(file: &PathBuf, lines: &[Line], ledger: &Path) -> Result<Merged, CliError> {
+    let mut swept = merge(&[file], &[])?;
+    let shards: BTreeSet<(u64, u64)> = lines.iter().filter_map(|line| Some(line.position?.shard)).collect();
+    let is_shard = shards.len() == 1 && shards.iter().all(|(_, count)| *count > 1);
+    if is_shard && lines.last().is_some_and(|last| has_ended(last, &swept)) {
+        swept.missing.clear();
+    }
+    // A page is worth having without the ledger.
+    let known = crate::ledger::known(ledger, swept.aggregate.failing()).ok().flatten();
+    Ok(Merged { summary: swept.summary(is_shard), known, runs: swept.aggregate.seen().clone() })
+}
+
+/// Whether a shard has run all its seeds, or has been stopped by a limit.
+fn has_ended(last: &Line, swept: &Swept) -> bool {
+    let (index, count) = last.position.map_or((0, 1), |position| position.shard);
+    last.is_stopping == Some(true)
+        || swept.aggregate.seen().len() as u64 >= last.total.saturating_sub(index).div_ceil(count)
 }
 
 /// A stream cannot be read twice, so all its versions count.

@@ -22,8 +22,6 @@ use crate::items::{Item, Items};
 const RECHECK_EVERY: u64 = 20;
 /// The number of failing runs per signature that keep a trace.
 const MAX_TRACES_PER_SIGNATURE: usize = 3;
-/// The number of signatures whose first run gets further runs for its fix or its lines of code.
-const MAX_EXPLAINED_SIGNATURES: usize = 10;
 
 pub struct SweepOptions<'a> {
     /// The number of worker processes.
@@ -33,6 +31,8 @@ pub struct SweepOptions<'a> {
     pub limits: &'a Limits,
     /// The cache for the plans that share a warm-up.
     pub checkpoints: Option<&'a Checkpoints>,
+    /// Whether the further runs that explain a failure may use checkpoints of their own.
+    pub allows_checkpoints: bool,
     pub is_guided: bool,
     pub allows_incomplete: bool,
     /// The folder for the directories of failing runs.
@@ -46,6 +46,15 @@ pub struct SweepOptions<'a> {
     pub entries: &'a [crate::corpus::Entry],
     /// The files in the sweep's folders that it leaves out because they have an error.
     pub invalid_files: &'a [String],
+}
+
+impl SweepOptions<'_> {
+    /// The directory of a run that has failed.
+    pub(crate) fn location(&self, item: &Item<'_>, plan: &Plan) -> Location {
+        let (source, name_is_taken) = &self.sources[item.position.scenario];
+        let location = Location::below(self.out, &plan.name, item.scenario.variant(), plan.seed, source.clone());
+        location.continued(&item.continuations).among_others(self.out, &plan.to_toml(), *name_is_taken)
+    }
 }
 
 /// Whether other runs of a sweep start their programs as this plan does, so that checkpoints save time.
@@ -100,8 +109,8 @@ impl<'a> SweepRuns<'a> {
 
     /// Runs the plan of an item.
     pub fn run(&self, worker: &mut Worker, item: &Item<'_>, plan: &Plan) -> Result<Finished, CliError> {
-        let SweepOptions { timeout, limits, out, extent, sources, .. } = self.options;
-        let (source, name_is_taken) = &sources[item.position.scenario];
+        let SweepOptions { timeout, limits, extent, sources, .. } = self.options;
+        let (_, name_is_taken) = &sources[item.position.scenario];
         let checkpoints = self.options.checkpoints.filter(|_| shares_warmup(plan, self.options.is_guided));
         let job = Job {
             has_coverage: true,
@@ -114,18 +123,13 @@ impl<'a> SweepRuns<'a> {
             errln!("note: {} fails regardless of faults, so no further seed is started", programs::subject(plan));
         }
         if let Some(signature) = report.outcome.record.signature() {
-            let (number, signatures) = self.count_failure(signature);
-            if number == 1 && signatures <= MAX_EXPLAINED_SIGNATURES {
-                fixes::complete(worker, plan, &mut report, None, *timeout);
-            }
+            let number = self.count_failure(signature);
             if let Some(explanation) = &mut report.explanation {
                 explanation.command = format!("run {}", item.arguments);
             }
             let is_early = number <= MAX_TRACES_PER_SIGNATURE;
             let adds_trace = is_early && report.outcome.record.verdict == Verdict::Fail && !report.fails_at_start();
-            let location = Location::below(out, &plan.name, job.variant, plan.seed, source.clone());
-            let location = location.continued(&item.continuations).among_others(out, &plan.to_toml(), *name_is_taken);
-            worker.keep(&job, &mut report, &location, adds_trace)?;
+            worker.keep(&job, &mut report, &self.options.location(item, plan), adds_trace)?;
             if !(report.outcome.record.incomplete && self.options.allows_incomplete) {
                 limits.on_failure();
             }
@@ -168,11 +172,11 @@ impl<'a> SweepRuns<'a> {
         })
     }
 
-    /// Counts a failure. Returns the number of runs that have shown its signature, and the number of signatures.
-    fn count_failure(&self, signature: String) -> (usize, usize) {
+    /// Counts a failure. Returns the number of runs that have shown its signature.
+    fn count_failure(&self, signature: String) -> usize {
         let mut failures_by_signature = self.failures_by_signature.lock().expect("the lock is not poisoned");
         let count = failures_by_signature.entry(signature).or_insert(0);
         *count += 1;
-        (*count, failures_by_signature.len())
+        *count
     }
 }

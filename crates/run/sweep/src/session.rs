@@ -13,7 +13,7 @@ use runner::{Checkpoints, Limits, interrupt};
 use crate::runs::{Finished, run_items};
 use crate::states::LowestSeeds;
 use crate::versions::LatestVersions;
-use crate::{Aggregate, Items, SweepOptions, Swept, guided, last};
+use crate::{Aggregate, Items, SweepOptions, Swept, guided};
 
 /// Lines are appended as runs finish, so they survive if the sweep is killed.
 type Results = JsonLines<Line>;
@@ -35,7 +35,6 @@ impl<'a> Session<'a> {
             true => (Results::open(&path, drop)?, Aggregate::default()),
             false => resume(&path, items, options.extent, options.invalid_files, &mut freshness)?,
         };
-        last::remove(options.out)?;
         Ok(Session { items, options, freshness, results, aggregate })
     }
 

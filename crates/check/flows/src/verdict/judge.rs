@@ -224,5 +224,6 @@ fn finding(flow: &Flow, violation: &Violation<'_>) -> Finding {
         evidence: events.filter(|event| *event != cause.event && *event != EventId::ROOT).collect(),
         subject: trace::Subject::Flow(trace::Name::new(&flow.name())),
         participant: None,
+        count: 1,
     }
 }

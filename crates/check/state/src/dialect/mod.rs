@@ -4,7 +4,7 @@ mod activemq;
 mod kafka;
 mod rabbitmq;
 
-use plan::{Plan, Scope, System};
+use plan::{Plan, System};
 use trace::{Event, EventKind};
 
 use crate::fold::ClusterState;
@@ -18,10 +18,6 @@ pub(crate) struct Dialect {
     pub describe: fn(&EventKind) -> String,
     /// The setting or key that lists the brokers to which a client first connects.
     pub address_setting: &'static str,
-    /// The setting or key that decides when a silent connection of a client is given up.
-    pub timeout_setting: &'static str,
-    /// The setting after which a broker takes the messages away from this service if it is silent.
-    pub silent_consumer_setting: fn(&Plan, service: &str) -> (Scope, &'static str),
     /// All settings that the diagnosis of a wait can name.
     pub wait_settings: &'static [&'static str],
     /// Finds a broker that runs, and waits for others before it serves.

@@ -1,6 +1,5 @@
 //! RabbitMQ's own events and its settings.
 
-use plan::Scope;
 use trace::{EventKind, QueueType};
 
 use super::Dialect;
@@ -11,13 +10,9 @@ pub(super) static DIALECT: Dialect = Dialect {
     is_own_event,
     describe: describe_in_common_words,
     address_setting: "brokers",
-    timeout_setting: "heartbeat",
-    silent_consumer_setting: |_, _| (Scope::Consumer, "heartbeat"),
     wait_settings: &[
         "brokers",
         "disk_free_limit.absolute",
-        "heartbeat",
-        "net_ticktime",
         "on_failure",
         "prefetch",
         "vm_memory_high_watermark",

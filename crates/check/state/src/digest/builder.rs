@@ -6,8 +6,8 @@ use trace::{Event, EventKind, Name, Phase};
 
 use super::changes::{ChapterChanges, Granularity};
 use crate::fold::ClusterState;
-use crate::stalls::Stalls;
-use crate::story::{Digest, FaultHeading, Statement, Story, StoryChapter, StoryLine};
+use crate::stalls::{Findings, Stalls};
+use crate::story::{Digest, FaultHeading, FiredFault, Statement, Story, StoryChapter, StoryLine};
 
 /// The heading of the current chapter.
 struct Heading {
@@ -113,6 +113,9 @@ impl DigestBuilder {
             }
             EventKind::FaultEnded { fault } => {
                 let number = self.fault_numbers.get(fault).copied().unwrap_or(0);
+                if let Some(fired) = self.story.faults.iter_mut().find(|it| it.id == fault.as_str()) {
+                    fired.end = Some(event.at);
+                }
                 // A fault that ends at the instant it began gets no second heading.
                 if self.heading.as_ref().is_some_and(|it| it.line.at == event.at && it.fault == Some(number)) {
                     return;
@@ -147,7 +150,11 @@ impl DigestBuilder {
             Some((id, text)) if *id == event.cause => text.clone(),
             _ => String::new(),
         };
+        let id = fault;
         let fault = FaultHeading { number, action: format!("{kind} {target}"), roles, step, elected_roles };
+        if number == next_number {
+            self.story.faults.push(FiredFault::new(event, id, &fault, target));
+        }
         let heading = Heading {
             line: StoryLine::new(event.at, Statement::FaultBegan(fault)),
             // A rolling restart's heading lists all its nodes, but they restart at different times.
@@ -243,11 +250,12 @@ impl DigestBuilder {
             self.start_chapter(None, state);
         }
         if let Some(stalls) = self.stalls.take() {
-            let (waits, errors) = stalls.finish();
-            for (at, statement) in waits.iter().map(|wait| (wait.at, wait.to_statement())).chain(errors) {
+            let Findings { waits, short_waits, lines } = stalls.finish();
+            for (at, statement) in waits.iter().map(|wait| (wait.at, wait.to_statement())).chain(lines) {
                 self.insert_story_line(StoryLine::new(at, statement));
             }
             self.story.waits = waits;
+            self.story.short_waits = short_waits;
         }
         let failures = self.changes.programs.render(Granularity::Timed).into_iter().map(|(at, _)| at);
         if let Some(first) = self.violations.iter().map(|line| line.at).chain(failures).min() {

@@ -60,6 +60,8 @@ pub struct ClusterState {
     pub nodes: Map<Name, NodeState>,
     /// Active and healed faults, by id.
     pub faults: Map<Name, FaultState>,
+    /// The faults that further runs have shown not to matter. No obstacle names them.
+    pub harmless_faults: sorted::Set<Name>,
     /// The running members of the ZooKeeper ensemble.
     pub ensemble: Map<Name, MemberState>,
     /// The replicas of KRaft's metadata log.

@@ -47,8 +47,7 @@ impl ClusterState {
         let store = &self.queueing.store;
         let Some(holder) = store.lock_holder else {
             return match self.standbys().iter().any(|node| !self.nodes[node].paused) {
-                true => Diagnosis::new(store.primary_event, "no standby has taken the store's lock yet".into())
-                    .decided_by(Scope::Broker, "lockAcquireSleepInterval"),
+                true => Diagnosis::new(store.primary_event, "no standby has taken the store's lock yet".into()),
                 false => Diagnosis::new(store.primary_event, "no standby runs".into()),
             };
         };

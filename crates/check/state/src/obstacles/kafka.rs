@@ -20,9 +20,14 @@ impl ClusterState {
             return Some(Diagnosis::new(EventId::ROOT, format!("{partition} does not exist")));
         };
         let Some(leader) = state.leader.map(broker_name) else {
-            let last = state.isr.iter().map(broker_name).find_map(|broker| self.obstacle_of_node(broker));
+            let (candidates, label) = match state.isr.len() {
+                0 => (state.assignment, "replicas are"),
+                _ => (state.isr, "ISR is"),
+            };
+            let label = if state.assignment.len() == 1 { "only replica is" } else { label };
+            let last = candidates.iter().map(broker_name).find_map(|broker| self.obstacle_of_node(broker));
             let reason_suffix =
-                last.as_ref().map_or(String::new(), |last| format!(", and its ISR is {}: {}", state.isr, last.words));
+                last.as_ref().map_or(String::new(), |last| format!(", and its {label} {candidates}: {}", last.words));
             let event = last.map_or(state.event, |last| last.event);
             let diagnosis = Diagnosis::new(event, format!("{partition} has no leader{reason_suffix}"));
             let has_candidate = state.assignment.iter().any(|id| self.node_problem(broker_name(id)).is_none());
@@ -33,20 +38,7 @@ impl ClusterState {
             });
         };
         let (event, problem) = self.node_problem(leader)?;
-        let diagnosis = Diagnosis::new(event, format!("{leader}, which leads {partition}, {problem}"));
-        // The controller replaces a leader when its session ends. A fault that spares the session is not noticed.
-        let is_replaced = self.is_silent(leader) && state.isr.len() > 1;
-        Some(if is_replaced { diagnosis.decided_by(Scope::Broker, self.session_setting()) } else { diagnosis })
-    }
-
-    /// Whether a broker sends no heartbeats, so that its session will end.
-    pub(crate) fn is_silent(&self, broker: Name) -> bool {
-        self.nodes.get(&broker).is_some_and(|node| !node.up || node.paused)
-    }
-
-    /// The setting with the length of a broker's session.
-    pub(crate) fn session_setting(&self) -> &'static str {
-        if self.quorum.is_empty() { "zookeeper.session.timeout.ms" } else { "broker.session.timeout.ms" }
+        Some(Diagnosis::new(event, format!("{leader}, which leads {partition}, {problem}")))
     }
 
     /// Describes an ISR that is too small for writes with `acks=all`.
@@ -115,11 +107,7 @@ impl ClusterState {
         };
         if let Some(cause) = self.diagnose_leader(offsets_partition) {
             let words = format!("no broker coordinates group {group}: {}", cause.words);
-            return Some(Diagnosis {
-                words,
-                setting: cause.setting.filter(|(scope, _)| *scope == Scope::Broker),
-                ..cause
-            });
+            return Some(Diagnosis::new(cause.event, words));
         }
         let Some(state) = self.groups.get(&group) else {
             return Some(Diagnosis::new(EventId::ROOT, format!("no consumer has joined group {group}")));
@@ -127,20 +115,14 @@ impl ClusterState {
         let mut members = state.members.values().map(|member| member.client);
         if let Some((member, (event, problem))) = members.find_map(|member| Some((member, self.node_problem(member)?)))
         {
-            let diagnosis = Diagnosis::new(event, format!("{member}, a member of group {group}, {problem}"));
-            let setting =
-                if self.is_slow_consumer_fault(event) { "max.poll.interval.ms" } else { "session.timeout.ms" };
-            return Some(diagnosis.decided_by(Scope::Consumer, setting));
+            return Some(Diagnosis::new(event, format!("{member}, a member of group {group}, {problem}")));
         }
         match state.state {
             GroupState::Stable => None,
             GroupState::Empty | GroupState::Dead => {
                 Some(Diagnosis::new(state.event, format!("group {group} has no members")))
             }
-            _ => Some(
-                Diagnosis::new(state.event, format!("group {group} has not finished its rebalance"))
-                    .decided_by(Scope::Consumer, "max.poll.interval.ms"),
-            ),
+            _ => Some(Diagnosis::new(state.event, format!("group {group} has not finished its rebalance"))),
         }
     }
 
@@ -164,9 +146,7 @@ impl ClusterState {
         }
         let state = self.groups.get(&group).filter(|state| !state.has_unknown_members())?;
         if !state.members.values().any(|member| member.assigned.contains(&partition)) {
-            // A group learns of an added partition at its leader's next refresh of the metadata.
-            let diagnosis = Diagnosis::new(state.event, format!("no member of group {group} owns {partition}"));
-            return Some(diagnosis.decided_by(Scope::Consumer, "metadata.max.age.ms"));
+            return Some(Diagnosis::new(state.event, format!("no member of group {group} owns {partition}")));
         }
         let share = self.share_groups.get(&group).and_then(|it| it.partitions.get(&partition));
         let (offset, event) = share.and_then(SharePartition::first_expired_lock)?;

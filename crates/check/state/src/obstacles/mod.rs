@@ -9,7 +9,7 @@ use plan::{FaultType, Scope};
 use sorted::Map;
 use trace::{EventId, Name};
 
-use crate::fold::ClusterState;
+use crate::fold::{ClusterState, FaultState};
 
 /// The time of each node's latest stop, in nanoseconds.
 pub(crate) type StopTimes = Map<Name, u64>;
@@ -29,7 +29,7 @@ impl Obstacle {
     }
 }
 
-/// An obstacle that stops a client, with the setting that decides whether or how long it does.
+/// An obstacle that stops a client, with the limit or the option that defines it. Only a further run can show that a timeout matters.
 pub(crate) struct Diagnosis {
     pub event: EventId,
     pub words: String,
@@ -79,6 +79,7 @@ impl ClusterState {
         self.faults.values().any(|fault| fault.event == event && fault.fault_type == Some(FaultType::SlowConsumer))
     }
 
+    /// The state of a node's process, or else all faults that act on it. One run does not show which of those matters.
     pub(crate) fn node_problem(&self, node: Name) -> Option<(EventId, String)> {
         let process = self.nodes.get(&node);
         if let Some(process) = process.filter(|process| !process.up) {
@@ -87,18 +88,26 @@ impl ClusterState {
         if let Some(process) = process.filter(|process| process.paused) {
             return Some((process.event, "is paused".into()));
         }
-        let active_faults = self.faults.values().filter(|fault| fault.ended.is_none() && fault.target.contains(node));
         // A rolling restart does nothing to a node while that runs.
-        let active_faults = active_faults.filter(|fault| fault.fault_type != Some(FaultType::RollingRestart));
-        let fault = active_faults.max_by_key(|fault| fault.event)?;
-        let has_one_target = fault.target.only_node() == Some(node);
-        let problem = match fault.fault_type {
-            Some(FaultType::Isolate) if has_one_target => "is cut off".to_owned(),
-            Some(FaultType::SlowConsumer) => "is slow".to_owned(),
-            Some(FaultType::DropIdle) => "loses its idle connections without notice".to_owned(),
-            Some(FaultType::StallDisk) => "has a disk that does not respond".to_owned(),
-            _ => format!("is affected by the fault {} {}", fault.kind, fault.target),
-        };
-        Some((fault.event, problem))
+        let is_active =
+            |fault: &FaultState| fault.ended.is_none() && fault.fault_type != Some(FaultType::RollingRestart);
+        let named = self.faults.iter().filter(|(id, _)| !self.harmless_faults.contains(*id)).map(|(_, fault)| fault);
+        let mut faults: Vec<&FaultState> =
+            named.filter(|fault| is_active(fault) && fault.target.contains(node)).collect();
+        sorted::sort_by_key(&mut faults, |fault| fault.event);
+        let event = faults.last()?.event;
+        let problems: Vec<String> = faults.into_iter().map(|fault| describe_effect(fault, node)).collect();
+        Some((event, problems.join(" and ")))
+    }
+}
+
+/// The rest of a sentence that begins with the node's name.
+fn describe_effect(fault: &FaultState, node: Name) -> String {
+    match fault.fault_type {
+        Some(FaultType::Isolate) if fault.target.only_node() == Some(node) => "is cut off".to_owned(),
+        Some(FaultType::SlowConsumer) => "is slow".to_owned(),
+        Some(FaultType::DropIdle) => "loses its idle connections without notice".to_owned(),
+        Some(FaultType::StallDisk) => "has a disk that does not respond".to_owned(),
+        _ => format!("is affected by the fault {} {}", fault.kind, fault.target),
     }
 }

@@ -25,8 +25,7 @@ pub(super) fn diagnose(state: &ClusterState, name: Name) -> Option<Diagnosis> {
             })
         }
         (_, Some((leader, (event, problem)))) => {
-            let diagnosis = Diagnosis::new(event, format!("{leader}, which leads queue {name}, {problem}"));
-            Some(if is_quorum { diagnosis } else { diagnosis.decided_by(Scope::Broker, "net_ticktime") })
+            Some(Diagnosis::new(event, format!("{leader}, which leads queue {name}, {problem}")))
         }
         _ if queue.leader.is_some() => None,
         (Some((event, reasons, _)), _) => {

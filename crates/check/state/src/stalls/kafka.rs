@@ -182,21 +182,12 @@ impl Reader {
             true => self.nodes.iter().find_map(|node| state.diagnose_node(*node)),
             false => state.diagnose_offsets_topic(name, plan).or_else(|| state.diagnose_reader(name, partition)),
         };
-        let uses_consumer_protocol = || {
-            plan.consumers.iter().any(|it| it.group.as_deref() == Some(name.as_str()) && it.uses_consumer_protocol())
-        };
-        let of_members = of_members.map(|diagnosis| match diagnosis.setting {
-            Some((_, "session.timeout.ms")) if uses_consumer_protocol() => {
-                diagnosis.decided_by(Scope::Broker, "group.consumer.session.timeout.ms")
-            }
-            _ => diagnosis,
-        });
         let of_transaction = || {
             let mut open = state.transactions.iter().filter(|(_, it)| it.state == TransactionState::Ongoing);
             let (id, transaction) =
                 open.find(|(_, it)| it.partitions.contains(&partition) && state.at - it.began > 2 * SECOND)?;
             let words = format!("the transaction of {id} is open, and read_committed readers wait for its end");
-            Some(Diagnosis::new(transaction.event, words).decided_by(Scope::Producer, "transaction.timeout.ms"))
+            Some(Diagnosis::new(transaction.event, words))
         };
         of_members
             .or_else(|| state.diagnose_leader(partition))
@@ -240,20 +231,16 @@ fn diagnose_write(partition: Partition, plan: &Plan, state: &ClusterState) -> Op
     state
         .diagnose_leader(partition)
         .or_else(|| state.diagnose_isr(partition, plan))
-        .or_else(|| diagnose_follower(partition, plan, state))
+        .or_else(|| diagnose_follower(partition, state))
         .or_else(|| diagnose_former_replica(partition, state))
 }
 
 /// A follower leaves the ISR when it has lagged for too long, or earlier if its session ends first.
-fn diagnose_follower(partition: Partition, plan: &Plan, state: &ClusterState) -> Option<Diagnosis> {
-    const MAX_LAG: &str = "replica.lag.time.max.ms";
+fn diagnose_follower(partition: Partition, state: &ClusterState) -> Option<Diagnosis> {
     let mut followers = state.partitions.get(&partition)?.isr.iter().map(broker_name);
     let (follower, (event, problem)) = followers.find_map(|it| Some((it, state.node_problem(it)?)))?;
     let words = format!("{follower} {problem}, and acks=all waits until it has left the ISR of {partition}");
-    let config = plan.machines().broker_config(1);
-    let session = state.session_setting();
-    let ends_session = state.is_silent(follower) && config.duration(session) <= config.duration(MAX_LAG);
-    Some(Diagnosis::new(event, words).decided_by(Scope::Broker, if ends_session { session } else { MAX_LAG }))
+    Some(Diagnosis::new(event, words))
 }
 
 /// The partition works again, but a request that was sent to its former leader stays in flight until it times out.
@@ -267,7 +254,7 @@ fn diagnose_former_replica(partition: Partition, state: &ClusterState) -> Option
         return None;
     }
     let words = format!("{broker} {problem}, and a request to it gets no response");
-    Some(Diagnosis::new(event, words).decided_by(Scope::Producer, "request.timeout.ms"))
+    Some(Diagnosis::new(event, words))
 }
 
 fn key(subject: Name, work: Work, partition: Partition) -> Key {

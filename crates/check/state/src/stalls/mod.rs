@@ -1,4 +1,4 @@
-//! Finds the long waits, slow readers and repeated errors of a run, and writes a line of the story for each, with its cause.
+//! Finds the long waits, slow readers and repeated errors of a run, and writes a line of the story for each, with its obstacle.
 //!
 //! Once a simulated second, each broker's module lists the [`Activity`]s that have work pending. One that makes no progress
 //! is diagnosed at every sample, and its line names the [`Diagnosis`] that has held for the longest time.
@@ -7,12 +7,13 @@ mod connections;
 mod errors;
 mod exhaustion;
 mod kafka;
+mod lines;
 mod queue;
 mod rates;
 mod settings;
 
 use plan::{Plan, Scope};
-use sorted::{Map, Set};
+use sorted::Map;
 use trace::{Event, EventId, EventKind, Name, NodeName};
 
 use self::connections::Connections;
@@ -25,11 +26,12 @@ use crate::dialect::Dialect;
 use crate::fold::{Blocked, ClusterState};
 use crate::obstacles::{Diagnosis, StopTimes};
 use crate::story::{Statement, Wait};
-use crate::text::MAX_LISTED;
 
 pub(crate) const SECOND: u64 = 1_000_000_000;
 /// A shorter wait gets no line. An ordinary failover takes less.
 const MIN_STALL_NS: u64 = 10 * SECOND;
+/// The number of shorter waits that a story keeps as data.
+const MAX_SHORT_WAITS: usize = 100;
 /// A shorter wait is not diagnosed, which keeps the samples of a healthy run cheap.
 const MIN_DIAGNOSED_NS: u64 = 2 * SECOND;
 
@@ -152,43 +154,21 @@ impl Stall {
     /// selector rejects. So its wait counts only if something was in its way for most of the time.
     fn is_reported(&self) -> bool {
         let diagnosed: u32 = self.causes.iter().map(|cause| cause.samples).sum();
-        self.to - self.from >= MIN_STALL_NS
-            && (matches!(self.key.work, Work::Write | Work::Hold) || 2 * diagnosed > self.samples)
-    }
-
-    /// Whether this stall says all that `other` would: the partitions of a topic, and the nodes of a service, share a line.
-    fn covers(&self, other: &Stall) -> bool {
-        let (own, key) = (&self.key, &other.key);
-        let is_same_work = own.work == key.work || (own.work, key.work) == (Work::Read, Work::Hold);
-        let is_same_work = key.work == Work::Connect || (is_same_work && own.target == key.target);
-        own.subject == key.subject && is_same_work && self.from < other.to && other.from < self.to
-    }
-
-    /// `partitions` are those of the stalls that this one covers.
-    fn to_wait(&self, plan: &Plan, partitions: &Set<i32>, error: Option<Name>) -> Wait {
-        // A wait ends between its last sample and the next.
-        let seconds = (self.to - self.from) / SECOND + 1;
-        let target = match partitions.iter().map(i32::to_string).collect::<Vec<_>>() {
-            indexes if indexes.is_empty() => self.key.target.to_string(),
-            indexes if indexes.len() <= MAX_LISTED => format!("{}/{}", self.key.target, indexes.join(",")),
-            indexes => format!("{} partitions of {}", indexes.len(), self.key.target),
-        };
-        let effect = match self.key.work {
-            Work::Write | Work::Send => format!("waits {seconds} s to write to {target}"),
-            Work::Read | Work::Process => format!("reads nothing from {target} for {seconds} s"),
-            Work::Hold if self.held > 1 => format!("holds up to {} messages of {target} for {seconds} s", self.held),
-            Work::Hold => format!("holds a message of {target} for {seconds} s"),
-            Work::Connect => format!("has no connection for {seconds} s"),
-            Work::Delete => format!("keeps expired records for {seconds} s"),
-        };
-        let error = error.map_or(String::new(), |error| format!(", and gets {error}"));
-        let cause = self.causes.iter().rev().max_by_key(|cause| cause.duration).map(|cause| &cause.diagnosis);
-        Wait {
-            effect: effect + &error,
-            cause: Some(cause.map_or("no event says why".to_owned(), Diagnosis::describe)),
-            setting: cause.and_then(|cause| cause.setting).map(|setting| settings::look_up(plan, &self.key, setting)),
-            ..self.key.to_wait(plan, self.from, seconds)
+        let has_obstacle = 2 * diagnosed > self.samples;
+        match self.key.work {
+            Work::Write => self.length() >= MIN_DIAGNOSED_NS,
+            Work::Read => has_obstacle,
+            Work::Hold => self.is_long(),
+            _ => self.is_long() && has_obstacle,
         }
+    }
+
+    fn length(&self) -> u64 {
+        self.to - self.from
+    }
+
+    fn is_long(&self) -> bool {
+        self.length() >= MIN_STALL_NS
     }
 }
 
@@ -208,6 +188,14 @@ impl Key {
             ..Wait::default()
         }
     }
+}
+
+/// The result of [`Stalls`].
+pub(crate) struct Findings {
+    pub waits: Vec<Wait>,
+    pub short_waits: Vec<Wait>,
+    /// The lines about errors and exhausted resources, with their times in nanoseconds.
+    pub lines: Vec<(u64, Statement)>,
 }
 
 /// The stalls of one run.
@@ -333,32 +321,14 @@ impl Stalls {
             let diagnosis = self.connections.diagnose(key, &self.plan, state)?;
             Some(exhaustion::diagnose(key, &self.plan, state).unwrap_or(diagnosis))
         };
-        self.diagnose_client(key, state, held)
+        diagnose_process(key, state, held)
             .or_else(|| (Dialect::of(self.plan.system()).diagnose_start)(&self.plan, state, &self.stops))
             .or_else(of_brokers)
+            // A fault on a link acts on both ends, and the broker's role says more.
+            .or_else(|| state.diagnose_node(key.node?))
             .or_else(of_connections)
             .or_else(|| self.diagnose_failure(key, state))
             .or_else(|| diagnose_holder(key, state, held))
-    }
-
-    /// A problem of the node that waits.
-    fn diagnose_client(&self, key: &Key, state: &ClusterState, held: u64) -> Option<Diagnosis> {
-        let node = key.node?;
-        let diagnosis = state.diagnose_node(node)?;
-        let dialect = Dialect::of(self.plan.system());
-        Some(match key.work {
-            // No timeout takes the messages away from a consumer whose connection works.
-            Work::Hold if state.is_slow_consumer_fault(diagnosis.event) => with_prefetch(diagnosis, held),
-            Work::Hold => {
-                let (scope, setting) = (dialect.silent_consumer_setting)(&self.plan, key.subject.as_str());
-                diagnosis.decided_by(scope, setting)
-            }
-            // A frozen producer waits for nothing but its own process.
-            Work::Write if !state.nodes.get(&node)?.paused => {
-                diagnosis.decided_by(Scope::Producer, dialect.timeout_setting)
-            }
-            _ => diagnosis,
-        })
     }
 
     /// A consumer that has processed nothing since it failed on a message.
@@ -378,26 +348,20 @@ impl Stalls {
         let is_jms = self.plan.activemq_client(NodeName::of(*node).group()) == plan::ActiveMqClient::Jms;
         let diagnosis =
             Diagnosis::new(*event, format!("{node} fails on a message, and later ones wait for its next attempt"));
-        Some(diagnosis.decided_by(Scope::Consumer, if is_jms { "redelivery_delay" } else { "on_failure" }))
+        Some(if is_jms { diagnosis } else { diagnosis.decided_by(Scope::Consumer, "on_failure") })
     }
 
-    /// The waits, and the lines about errors and exhausted resources with their times in nanoseconds.
-    pub fn finish(mut self) -> (Vec<Wait>, Vec<(u64, Statement)>) {
+    pub fn finish(mut self) -> Findings {
         self.ended.extend(self.current.into_iter().map(|(_, stall)| stall).filter(Stall::is_reported));
-        sorted::sort_by_key(&mut self.ended, |stall| (stall.key.work, std::cmp::Reverse(stall.to - stall.from)));
+        let (long, short): (Vec<Stall>, Vec<Stall>) = self.ended.into_iter().partition(Stall::is_long);
         let mut waits = Vec::new();
-        for (index, stall) in self.ended.iter().enumerate() {
-            if self.ended[..index].iter().any(|longer| longer.covers(stall)) {
-                continue;
-            }
-            let error = match stall.key.work {
-                Work::Write => self.errors.take_refusal(stall.key.target, stall.from..stall.to),
-                _ => None,
-            };
-            let covered = self.ended[index..].iter().filter(|other| stall.covers(other));
-            let partitions = covered.filter_map(|other| other.key.partition).collect();
-            waits.push(stall.to_wait(&self.plan, &partitions, error));
+        for line in lines::group(long) {
+            let Stall { key, from, to, .. } = line.longest;
+            let error = if key.work == Work::Write { self.errors.take_refusal(key.target, from..to) } else { None };
+            waits.push(line.to_wait(&self.plan, error));
         }
+        let short_waits =
+            lines::group(short).iter().take(MAX_SHORT_WAITS).map(|it| it.to_wait(&self.plan, None)).collect();
         waits.extend(self.rates.finish(&self.plan));
         let mut lines = self.errors.render(&self.plan);
         lines.extend(self.exhaustion.finish(self.next_sample));
@@ -406,8 +370,19 @@ impl Stalls {
             let predicate = format!("reads its unflushed logs for {seconds} s, because it was not shut down cleanly");
             lines.push((started_at, Statement::Sentence { subject: node.to_string(), predicate }));
         }
-        (waits, lines)
+        Findings { waits, short_waits, lines }
     }
+}
+
+/// The process of the node that waits is down, paused or slow.
+fn diagnose_process(key: &Key, state: &ClusterState, held: u64) -> Option<Diagnosis> {
+    let node = key.node?;
+    let diagnosis = state.diagnose_node(node)?;
+    if state.is_slow_consumer_fault(diagnosis.event) {
+        return Some(with_prefetch(diagnosis, held));
+    }
+    let process = state.nodes.get(&node)?;
+    if process.up && !process.paused { None } else { Some(diagnosis) }
 }
 
 /// A consumer that holds messages without any fault.

@@ -34,7 +34,10 @@ pub(crate) fn list_activities(plan: &Plan, state: &ClusterState, activities: &mu
         }
         let planned = plan.consumers.iter().find(|it| it.topics.iter().any(|queue| queue == name.as_str()));
         let subscribed = || queue.consumers.values().next().map(|it| NodeName::of(it.client).group());
-        if let Some(reader) = planned.map(|it| it.name.as_str()).or_else(subscribed).filter(|_| queue.depth() > 0) {
+        let Some(reader) = planned.map(|it| it.name.as_str()).or_else(subscribed) else { continue };
+        // Messages wait in front of a queue that is unavailable, and a publisher without confirms does not notice.
+        let has_unconfirmed_publisher = || plan.producers.iter().flat_map(|it| &it.publisher).any(|it| !it.confirms);
+        if queue.depth() > 0 || (has_unconfirmed_publisher() && state.diagnose_queue(*name).is_some()) {
             // A message that expires or is dropped for the queue's length is no progress of the reader.
             let settled = [trace::RemovalReason::Acked, trace::RemovalReason::Rejected];
             let done = settled.iter().filter_map(|reason| queue.removed.get(reason)).sum();

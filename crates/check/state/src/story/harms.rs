@@ -3,8 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::Statement;
+use crate::stalls::SECOND;
 
-/// A long time in which a client made no progress, or too little.
+/// A time in which a client made no progress, or too little.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Wait {
     /// The beginning, in nanoseconds.
@@ -17,13 +18,16 @@ pub struct Wait {
     pub label: String,
     /// The topic or the queue.
     pub place: String,
+    /// The topic's partitions that waited this long.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub partitions: Vec<i32>,
     /// Whether the client waits to write.
     pub is_write: bool,
     /// The rest of a sentence that begins with the label, such as `waits 21 s to write to orders/0`.
     pub effect: String,
-    /// The resource that the client waits for, and its holder.
+    /// The obstacle that was observed for the longest time.
     pub cause: Option<String>,
-    /// The setting that decides the length of the wait.
+    /// The limit or the option that defines the obstacle. Never a timeout.
     pub setting: Option<WaitSetting>,
 }
 
@@ -37,8 +41,21 @@ pub struct WaitSetting {
 }
 
 impl Wait {
-    /// The cause, followed by the setting in parentheses.
-    pub fn describe_cause(&self) -> Option<String> {
+    /// The end, in nanoseconds.
+    pub fn end(&self) -> u64 {
+        self.at + self.seconds * SECOND
+    }
+
+    /// The time in which both this wait and one of another run keep the same client from the same work, in nanoseconds.
+    pub fn overlap(&self, other: &Wait) -> u64 {
+        if (&self.client, &self.place, self.is_write) != (&other.client, &other.place, other.is_write) {
+            return 0;
+        }
+        self.end().min(other.end()).saturating_sub(self.at.max(other.at))
+    }
+
+    /// The obstacle, followed by the setting in parentheses.
+    fn describe_cause(&self) -> Option<String> {
         let cause = self.cause.as_ref()?;
         Some(match &self.setting {
             Some(WaitSetting { name, value: Some(value) }) => format!("{cause} ({name}={value})"),
@@ -70,6 +87,9 @@ pub struct FateSummary {
     pub total: u64,
     /// The explanation, with the responsible setting.
     pub cause: Option<String>,
+    /// The line that the run's record has for that explanation.
+    #[serde(default)]
+    pub line: String,
 }
 
 /// The settings that a wait on this kind of broker can name. A test changes each of them.

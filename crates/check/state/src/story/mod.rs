@@ -1,5 +1,6 @@
 //! The story of a run as data. The terminal, the HTML page, snapshots and the app each render their text from it.
 
+mod faults;
 mod harms;
 mod partitions;
 mod statement;
@@ -7,6 +8,7 @@ mod text;
 
 use serde::{Deserialize, Serialize};
 
+pub use self::faults::FiredFault;
 pub use self::harms::{FateSummary, Wait, WaitSetting, wait_settings};
 pub(crate) use self::partitions::UNCHANGED;
 pub use self::partitions::{IsrChange, PartitionChange, PartitionSet};
@@ -25,6 +27,12 @@ pub struct Story {
     /// The long waits, each of which also has a line in a chapter.
     #[serde(default)]
     pub waits: Vec<Wait>,
+    /// The longest of the waits that are too short for a line.
+    #[serde(default)]
+    pub short_waits: Vec<Wait>,
+    /// The faults, in the order in which they first began.
+    #[serde(default)]
+    pub faults: Vec<FiredFault>,
     /// The records that readers have missed or repeated.
     #[serde(default)]
     pub fates: Vec<FateSummary>,
@@ -93,6 +101,11 @@ impl ClosingLine {
 }
 
 impl Story {
+    /// The long waits, and then the short ones.
+    pub fn all_waits(&self) -> impl Iterator<Item = &Wait> {
+        self.waits.iter().chain(&self.short_waits)
+    }
+
     /// Renders every line as text.
     pub fn to_digest(&self) -> Digest {
         Digest {

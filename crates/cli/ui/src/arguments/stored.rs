@@ -27,8 +27,8 @@ pub struct Show {
     /// List events of this kind, such as LeadershipDecided.
     #[arg(long)]
     pub kind: Option<String>,
-    /// Explain violation:1, or list the recorded causes of an event id or of mark:isr-shrunk.
-    #[arg(long, value_name = "EVENT|violation:N|mark:NAME")]
+    /// Explain violation:1 or wait:1 by further runs, or list the recorded causes of an event id or of mark:isr-shrunk.
+    #[arg(long, value_name = "EVENT|violation:N|wait:N|mark:NAME")]
     pub why: Option<String>,
     /// Print the logs of your services and of original brokers, merged with the main events. Narrow them down with --from,
     /// --to and --node.

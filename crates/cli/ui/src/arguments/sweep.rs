@@ -66,7 +66,7 @@ pub struct Sweep {
     #[arg(long, value_name = "FILE", help_heading = "Results")]
     pub junit: Option<PathBuf>,
     /// The file that records when each failure was first and last seen.
-    #[arg(long, value_name = "FILE", default_value = "runs/ledger.jsonl", help_heading = "Results")]
+    #[arg(long, value_name = "FILE", default_value = sweep::ledger::DEFAULT_PATH, help_heading = "Results")]
     pub ledger: PathBuf,
     /// Where results and failing runs go, instead of runs/sweep or runs/crash-points.
     #[arg(long, value_name = "DIR", help_heading = "Results")]
@@ -100,7 +100,7 @@ pub struct Merge {
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
     /// The file that records when each failure was first and last seen.
-    #[arg(long, value_name = "FILE", default_value = "runs/ledger.jsonl")]
+    #[arg(long, value_name = "FILE", default_value = sweep::ledger::DEFAULT_PATH)]
     pub ledger: PathBuf,
     /// Exit with status 0 if no check failed, even if some checks could not be made.
     #[arg(long)]

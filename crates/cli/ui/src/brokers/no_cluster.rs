@@ -67,6 +67,7 @@ mod tests {
         let (plan, mut lanes) = (plan(), report::lanes::lanes(&[], &[]));
         let cluster = (View::of(&plan).new_report)(&plan, &examples::hung(), &[], None, Some(&mut lanes));
         let page = report::html(&report::Report {
+            verdict_line: String::new(),
             record: &examples::hung(),
             system: cluster_system(&plan),
             intent: "",

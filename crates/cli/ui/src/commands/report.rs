@@ -110,6 +110,7 @@ pub(super) fn write_run(
         record,
         explanation: explanation.as_ref(),
         system: cluster_system(&plan),
+        verdict_line: crate::brokers::verdict_line(record, cluster_system(&plan)),
         intent: &plan.intent,
         story,
         digest: &digest,

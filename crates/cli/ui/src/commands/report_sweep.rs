@@ -27,7 +27,8 @@ pub fn pages(folder: &Path) -> Result<Option<Vec<Page>>, CliError> {
             all.push(line);
             Ok(())
         })?;
-        pages.push(Page::of_sweep(folder, &all, sweep::last::read(folder)?.as_ref()));
+        let merged = sweep::merge_for_page(&seeds, &all, Path::new(sweep::ledger::DEFAULT_PATH))?;
+        pages.push(Page::of_sweep(folder, &all, Some(&merged)));
     }
     Ok(Some(pages).filter(|pages| !pages.is_empty()))
 }

@@ -10,7 +10,7 @@ use plan::{Plan, System};
 use runner::directory::{Draft, Location, PLAN, continue_option};
 use runner::error::CliError;
 use runner::report::main_violation;
-use runner::{Job, Report, Status, Worker, directory, programs, shell_quote};
+use runner::{Job, Pool, Report, Status, directory, programs, shell_quote};
 use scenario::Scenario;
 
 use super::several;
@@ -132,6 +132,8 @@ struct FinishedRun {
     report: Report,
     again: String,
     run_directory: PathBuf,
+    /// The content of `verdict.json`.
+    verdict: String,
 }
 
 impl FinishedRun {
@@ -141,9 +143,14 @@ impl FinishedRun {
 }
 
 fn run_single(arguments: &Run, path: &Path, case: &Case) -> Result<Conclusion, CliError> {
-    let done = run_case(arguments, path, case, arguments.out.clone())?;
+    let pool = &mut Pool::new(None);
+    let mut done = run_case(pool, arguments, path, case, arguments.out.clone())?;
     if !arguments.json {
-        let mut screen = result::screen(&done.report, arguments.verbose);
+        result::up_to_verdict(&done.report, arguments.verbose).print()?;
+    }
+    explain(pool, arguments, path, case, &mut done)?;
+    if !arguments.json {
+        let mut screen = result::below_verdict(&done.report, arguments.verbose);
         let mut commands = next_commands(arguments, path, case, &done);
         if done.conclusion() == Conclusion::Fail && !arguments.verbose {
             commands = first_commands(commands, done.report.explanation.is_some());
@@ -178,6 +185,11 @@ fn next_commands(arguments: &Run, path: &Path, case: &Case, done: &FinishedRun) 
         commands.push(("logs", format!("show {directory} --output")));
     }
     if arguments.trace != TraceMode::None {
+        let has_only_waits =
+            done.report.outcome.record.violations.is_empty() && !done.report.outcome.story.waits.is_empty();
+        if has_only_waits {
+            commands.push(("why", format!("show {directory} --why wait:1")));
+        }
         commands.extend(trace_commands(&done.report, &directory));
     }
     if done.conclusion() != Conclusion::Fail || programs::fails_at_start(&done.report.outcome.record) {
@@ -204,10 +216,12 @@ fn first_commands(commands: Vec<(&'static str, String)>, is_explained: bool) -> 
 
 /// Runs all variants of a scenario with one seed and compares them in tables.
 fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<Conclusion, CliError> {
-    let mut done = Vec::new();
+    let (pool, mut done) = (&mut Pool::new(None), Vec::new());
     for case in variants {
         let out = arguments.out.as_ref().zip(case.job().variant).map(|(out, variant)| out.join(variant));
-        done.push(run_case(arguments, path, case, out)?);
+        let mut run = run_case(pool, arguments, path, case, out)?;
+        explain(pool, arguments, path, case, &mut run)?;
+        done.push(run);
     }
     let first = &variants[0].plan;
     if !arguments.json {
@@ -240,7 +254,7 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<C
         add_programs(&mut screen, &done);
         for report in done.iter().map(|done| &done.report) {
             let prefix = format!("{}: ", report.outcome.record.variant.as_deref().unwrap_or_default());
-            result::verdict(&mut screen, &prefix, report, true, arguments.verbose);
+            result::verdict(&mut screen, &prefix, report, arguments.verbose);
         }
         screen.blank();
         let program = program();
@@ -306,7 +320,13 @@ fn view_arguments(done: &[FinishedRun]) -> String {
 }
 
 /// Runs, and writes the run directory: `out`, or the default one.
-fn run_case(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> Result<FinishedRun, CliError> {
+fn run_case(
+    pool: &mut Pool,
+    arguments: &Run,
+    path: &Path,
+    case: &Case,
+    out: Option<PathBuf>,
+) -> Result<FinishedRun, CliError> {
     let Job { plan, variant, .. } = case.job();
     let (text, source, root) = (plan.to_toml(), directory::source_of(path), Path::new("runs"));
     let location = match out {
@@ -333,23 +353,31 @@ fn run_case(arguments: &Run, path: &Path, case: &Case, out: Option<PathBuf>) -> 
         ..case.job()
     };
     let name = variant.as_ref().map_or(plan.name.clone(), |variant| format!("{}/{variant}", plan.name));
-    let worker = &mut Worker::default();
+    let worker = &mut pool.workers(1)[0];
     let mut report = worker.run_with_display(&job, format!("{name} seed {}", plan.seed))?.finished()?;
-    if report.outcome.record.conclusion() == Conclusion::Fail {
-        let source = if variant.is_none() { read_source(path, &arguments.changes) } else { None };
-        let source = source.as_ref().map(|(name, text)| (name.as_str(), text.as_str()));
-        fixes::complete(worker, plan, &mut report, source, job.timeout);
-    }
     let directory = shell_quote(&run_directory.display().to_string());
     let why = trace_commands(&report, &directory).into_iter().find(|(label, _)| *label == "why");
     if let Some(explanation) = &mut report.explanation {
         explanation.command = why.map_or(again.clone(), |(_, command)| command);
     }
-    let record = draft.save(plan, &report, &location)?;
-    if arguments.json {
-        output::stdout().write_all(record.as_bytes())?;
+    let verdict = draft.save(plan, &report, &location)?;
+    Ok(FinishedRun { report, again, run_directory, verdict })
+}
+
+/// Finds the cause of a failure by further runs, and stores it. Then prints the line of `--json`.
+fn explain(pool: &mut Pool, arguments: &Run, path: &Path, case: &Case, done: &mut FinishedRun) -> Result<(), CliError> {
+    if done.conclusion() == Conclusion::Fail {
+        let Job { plan, variant, timeout, .. } = case.job();
+        let source = if variant.is_none() { read_source(path, &arguments.changes) } else { None };
+        let source = source.as_ref().map(|(name, text)| (name.as_str(), text.as_str()));
+        let request = fixes::Request { source, shows_progress: true, ..fixes::Request::new(plan, timeout) };
+        fixes::complete(pool.workers(runner::memory::max_jobs(plan)), request, &mut done.report);
+        done.verdict = directory::store_explanation(&done.run_directory, &done.report)?;
     }
-    Ok(FinishedRun { report, again, run_directory })
+    if arguments.json {
+        output::stdout().write_all(done.verdict.as_bytes())?;
+    }
+    Ok(())
 }
 
 /// The name and the text of a scenario's file. `None` if an option may have changed a setting, which is then on no line of it.

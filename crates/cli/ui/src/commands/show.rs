@@ -10,6 +10,7 @@ use sorted::{Map, Set};
 use state::{ClusterState, explain_event, format_event};
 use trace::{Event, EventId, EventKind, Header};
 
+use super::show_why::StoredRun;
 use crate::arguments::Show;
 use crate::brokers::{Profile, View};
 use crate::input;
@@ -27,7 +28,9 @@ pub fn show(arguments: &Show) -> Result<Status, CliError> {
     let mut out = crate::output::listing();
     let has_event_filter =
         arguments.from.is_some() || arguments.to.is_some() || arguments.node.is_some() || arguments.kind.is_some();
-    if let Some(selector) = &arguments.why {
+    if let Some(number) = arguments.why.as_deref().and_then(|selector| selector.strip_prefix("wait:")) {
+        StoredRun::open(arguments, &header, &events)?.explain_wait(number)?;
+    } else if let Some(selector) = &arguments.why {
         let violation = selected_event(&events, selector).and_then(|id| events.iter().find(|event| event.id == id));
         match violation.map(|event| &event.kind) {
             Some(EventKind::Violation { signature, .. }) => {
@@ -42,7 +45,7 @@ pub fn show(arguments: &Show) -> Result<Status, CliError> {
         match violation.filter(|_| selector.starts_with("violation:")) {
             Some(report) => {
                 out.flush()?;
-                super::show_why::explain(arguments, &header, &events, report)?;
+                StoredRun::open(arguments, &header, &events)?.explain_violation(report)?;
             }
             None => print_causes(&mut out, system, &events, selector)?,
         }
@@ -189,7 +192,10 @@ fn print_causes(out: &mut impl Write, system: System, events: &[Event], selector
             Some(first) => Ok(first),
             None => return print_unreached_mark(out, system, events, mark),
         },
-        _ => selector.parse().map(EventId).map_err(|_| "expected an event number, violation:N or mark:NAME".to_owned()),
+        _ => selector
+            .parse()
+            .map(EventId)
+            .map_err(|_| "expected an event number, violation:N, wait:N or mark:NAME".to_owned()),
     };
     let event_id = event_id.map_err(|problem| CliError::input(format!("error: --why {selector}: {problem}")))?;
     match explain_event(system, events, event_id) {

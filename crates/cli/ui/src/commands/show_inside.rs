@@ -20,7 +20,7 @@ use crate::screens::finding;
 const LIBRARY_FRAMES: usize = 2;
 
 /// The plan of a run directory, ready to run.
-fn plan_of(arguments: &Show) -> Result<Plan, CliError> {
+pub(super) fn plan_of(arguments: &Show) -> Result<Plan, CliError> {
     if !arguments.trace.join(directory::PLAN).is_file() {
         return Err(CliError::input(format!(
             "error: {} is no run directory, so the run cannot be repeated",

@@ -73,7 +73,7 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
         note_cost(runs, recorded.as_ref().map(|record| record.wall_seconds / jobs as f64));
     }
     let is_cached = plan.has_programs() && !arguments.no_checkpoints;
-    let (shrunk_plan, tried) = Checkpoints::scope(is_cached, |checkpoints| {
+    let (shrunk_plan, depends_on_chance, tried) = Checkpoints::scope(is_cached, |checkpoints| {
         let (shared, mut pool) = (shrinking::Shared::new(), Pool::new(Some(jobs)));
         let mut search =
             shrinking::search(target(), timeout(&plan, arguments), &mut pool, attempts, &shared, checkpoints)?;
@@ -89,11 +89,12 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
         // A regression test must pass after the fix, which a plan with one replica or no time to recover may never do.
         let shrunk_plan =
             if arguments.save.is_some() { search.shrink_faults(confirmed) } else { search.shrink(confirmed) };
+        let depends_on_chance = search.depends_on_chance(&shrunk_plan);
         shared.check()?;
         if !write_run(&plan, &shrunk_plan, &location, arguments)?.fails_with(&wanted) {
             checkpoints.inspect(|it| it.reject("the shrunk plan does not fail in a run from the start"));
         }
-        Ok((shrunk_plan, search.attempts()))
+        Ok((shrunk_plan, depends_on_chance, search.attempts()))
     })?;
     let save = |name: &Option<String>| regression::save(&shrunk_plan, &wanted, &source, name.as_deref());
     let saved = arguments.save.as_ref().map(save).transpose()?;
@@ -105,6 +106,9 @@ pub fn shrink(arguments: &Shrink) -> Result<Status, CliError> {
         let selectors = fault.kind.selectors();
         let other = selectors.1.map(|other| format!(" / {other}")).unwrap_or_default();
         writeln!(out, "   {} {} {}{other}", fault.id, fault.kind.name(), selectors.0)?;
+    }
+    if depends_on_chance {
+        writeln!(out, "the failure depends on chance: with other random numbers, these faults do not cause it")?;
     }
     writeln!(out, "{tried} plans were run")?;
     if has_programs && tried >= attempts {

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use results::crash_points::name_of;
-use results::sweep::RESULTS;
+use results::sweep::{RESULTS, Summary};
 use runner::error::CliError;
 use runner::{Checkpoints, Limits, Status, directory};
 use scenario::Scenario;
@@ -54,7 +54,6 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         is_verbose: arguments.verbose,
         junit: arguments.junit.as_deref(),
         ledger: &arguments.ledger,
-        out: Some(&out),
         warnings: describe_undrawn_faults(&scenarios),
     };
     // The JSON lines of an attempt whose checkpoints were rejected are not printed again.
@@ -65,6 +64,7 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
             timeout: originals::timeout(arguments.timeout, LONG_TIMEOUT, &plans),
             limits: &limits,
             checkpoints,
+            allows_checkpoints: !arguments.no_checkpoints,
             is_guided: arguments.guided,
             allows_incomplete: arguments.allow_incomplete,
             out: &out,
@@ -86,7 +86,10 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
             }
             Ok(())
         })?;
-        swept.map_or(Ok(Status::Broken), |swept| report.publish(&mut stdout, &swept))
+        let Some(mut swept) = swept else { return Ok(Status::Broken) };
+        report.print_counts(&mut stdout, &swept)?;
+        swept.explain_worst(&items, &options)?;
+        report.publish(&mut stdout, &swept)
     })?;
     Ok(if invalid.is_empty() { status } else { status.max(Status::BadInput) })
 }
@@ -187,10 +190,11 @@ pub fn merge(arguments: &Merge) -> Result<Status, CliError> {
         is_verbose: arguments.verbose,
         junit: junit.as_deref(),
         ledger,
-        out: None,
         warnings: Vec::new(),
     };
-    let status = report.publish(&mut output::stdout(), &sweep::merge(&present, &absent)?)?;
+    let merged = sweep::merge(&present, &absent)?;
+    report.print_counts(&mut output::stdout(), &merged)?;
+    let status = report.publish(&mut output::stdout(), &merged)?;
     arguments.corpus.iter().try_for_each(|target| corpus::collect(&present, target))?;
     Ok(if absent.is_empty() { status } else { status.max(Status::BadInput) })
 }
@@ -203,16 +207,31 @@ struct Report<'a> {
     is_verbose: bool,
     junit: Option<&'a Path>,
     ledger: &'a Path,
-    /// The folder of the sweep. A merge has none.
-    out: Option<&'a Path>,
     /// The warnings about the sweep as a whole.
     warnings: Vec<String>,
 }
 
 impl Report<'_> {
-    fn publish(&self, stdout: &mut impl Write, swept: &Swept) -> Result<Status, CliError> {
-        let (aggregate, mut summary) = (&swept.aggregate, swept.summary(self.shard));
+    fn summary(&self, swept: &Swept) -> Summary {
+        let mut summary = swept.summary(self.shard);
         summary.warnings.extend(self.warnings.iter().cloned());
+        summary
+    }
+
+    /// Prints the part of the summary that needs no further run.
+    fn print_counts(&self, stdout: &mut impl Write, swept: &Swept) -> Result<(), CliError> {
+        if !self.json {
+            stdout.write_all(
+                crate::screens::sweep::counts(&self.summary(swept), &program(), self.is_verbose).as_bytes(),
+            )?;
+            stdout.flush()?;
+        }
+        Ok(())
+    }
+
+    /// Prints the rest, and writes the files.
+    fn publish(&self, stdout: &mut impl Write, swept: &Swept) -> Result<Status, CliError> {
+        let (aggregate, summary) = (&swept.aggregate, self.summary(swept));
         // Report the failures even if the ledger cannot be written.
         let known = ledger::update(self.ledger, aggregate.failing(), SystemTime::now()).unwrap_or_else(|error| {
             errln!("{error}\nwarning: the ledger was not updated");
@@ -222,14 +241,12 @@ impl Report<'_> {
         if self.json {
             output::write_json(stdout, &summary)?;
         } else {
-            stdout.write_all(crate::screens::sweep::text(&summary, &program(), &known, self.is_verbose).as_bytes())?;
+            stdout
+                .write_all(crate::screens::sweep::failures(&summary, &program(), &known, self.is_verbose).as_bytes())?;
         }
-        // Write the files last, so that the summary is printed even if this fails.
+        // Write the file last, so that the summary is printed even if this fails.
         if let Some(path) = self.junit {
             junit::write(path, aggregate, &summary, self.allows_incomplete)?;
-        }
-        if let Some(folder) = self.out {
-            sweep::last::write(folder, aggregate, &summary, &known)?;
         }
         Ok(Status::of(summary.checks.conclusion(), self.allows_incomplete))
     }

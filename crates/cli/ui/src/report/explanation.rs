@@ -10,7 +10,7 @@ const MAX_RANGES: usize = 30;
 pub fn render(explanation: &Explanation) -> Markup {
     html! {
         (affected(explanation))
-        @if !explanation.cause.is_empty() { p { b { "Cause: " } (with_code(&explanation.cause)) } }
+        @if !explanation.cause.is_empty() { p { b { @if explanation.has_cause() { "Cause: " } @else { "Seen: " } } (with_code(&explanation.cause)) } }
         @if let Some(fix) = &explanation.fix {
             p { b { "Fix: " } (with_code(&fix.text)) @if let Some(setting) = &fix.setting { br; (line(setting)) } }
         }

@@ -50,6 +50,8 @@ pub struct Report<'a> {
     pub explanation: Option<&'a Explanation>,
     /// `None` if the plan has no cluster.
     pub system: Option<System>,
+    /// The verdict with its reason.
+    pub verdict_line: String,
     /// The scenario's purpose, in a sentence.
     pub intent: &'a str,
     /// The story with times. `None` without a complete trace.
@@ -118,7 +120,7 @@ pub fn html(report: &Report<'_>) -> String {
                                 (explanation::affected(harm))
                                 (explanation::steps(harm))
                             }
-                            p { (crate::brokers::verdict_line(record, report.system)) }
+                            p { (report.verdict_line) }
                         }
                     }
                 }
@@ -336,6 +338,7 @@ mod tests {
             record: &record,
             explanation: None,
             system: Some(System::default()),
+            verdict_line: record.reason.clone(),
             intent: "<b>intent</b>",
             story: None,
             digest: "<u>digest</u>",

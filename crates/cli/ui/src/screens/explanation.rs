@@ -13,7 +13,7 @@ const LABEL_WIDTH: usize = 7;
 /// The width up to which steps are padded, so that their remarks are aligned.
 const MAX_PADDED: usize = 74;
 /// The number of lines of a cause or of a fix. `--verbose` has the rest.
-const MAX_SENTENCE_LINES: usize = 3;
+const MAX_SENTENCE_LINES: usize = 4;
 
 /// The number of ranges of affected records in a limited screen, and in an unlimited one.
 const MAX_RANGES: [usize; 2] = [3, 30];
@@ -66,7 +66,7 @@ pub fn add(screen: &mut Screen, explanation: &Explanation, layout: Layout<'_>) {
     }
     let mut cause = Screen::default();
     if !explanation.cause.is_empty() {
-        cause = layout.sentences("cause", &explanation.cause);
+        cause = layout.sentences(if explanation.has_cause() { "cause" } else { "seen" }, &explanation.cause);
     }
     let mut fix = Screen::default();
     if let Some(known) = &explanation.fix {

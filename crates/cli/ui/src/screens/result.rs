@@ -3,20 +3,28 @@
 use anstyle::{AnsiColor, Style};
 use outcome::{Activity, CallerRecord, CheckRecord, FlowRecord, RunRecord, ServiceRow, Verdict, Warning};
 use plan::{System, Terms};
+use results::explanation::Explanation;
 use results::programs::Warnings;
 use runner::Report;
 use runner::programs::output::LAST_LINES_HEADING;
 use sorted::Set;
 use state::Columns;
-use state::story::Statement;
+use state::story::{FateSummary, Statement};
 
 use super::explanation::{self, Layout};
 use crate::brokers::Profile;
 use crate::output::Screen;
 use crate::report::story::{Entry, Kind};
 
-/// Renders everything up to and including the verdict. `verbose` adds the detailed tables, the fingerprint and the evidence.
+/// Renders the whole result. `verbose` adds the detailed tables, the fingerprint and the evidence.
 pub fn screen(report: &Report, verbose: bool) -> Screen {
+    let mut screen = up_to_verdict(report, verbose);
+    screen.append(below_verdict(report, verbose));
+    screen
+}
+
+/// Renders the part that needs no further run.
+pub fn up_to_verdict(report: &Report, verbose: bool) -> Screen {
     let mut screen = Screen::default();
     screen.paragraph(Style::new().bold(), "", &report.outcome.story.title);
     screen.blank();
@@ -38,12 +46,7 @@ pub fn screen(report: &Report, verbose: bool) -> Screen {
         screen.table(&table.render_to_fit());
         screen.blank();
     }
-    // The story has the waits of a run that passes.
-    let has_lasting_harm = report.explanation.as_ref().is_some_and(|explanation| explanation.total.is_some());
-    let is_explained = has_lasting_harm || !report.outcome.record.violations.is_empty();
-    let cause = report.explanation.as_ref().map_or("", |explanation| explanation.cause.as_str());
-    let repeats_cause = |why: &str| is_explained && cause.contains(why);
-    let details = if verbose { details(report) } else { remarks(report, repeats_cause) };
+    let details = if verbose { details(report) } else { remarks(report) };
     details.iter().for_each(|line| screen.paragraph(Style::new(), "", line));
     if !details.is_empty() {
         screen.blank();
@@ -65,9 +68,25 @@ pub fn screen(report: &Report, verbose: bool) -> Screen {
         screen.paragraph(Style::new(), "evidence: ", &report.outcome.record.reason);
         screen.blank();
     }
-    verdict(&mut screen, "", report, is_explained, verbose);
+    add_verdict_line(&mut screen, "", report);
+    screen
+}
+
+/// Renders the cause, the fix and the steps.
+pub fn below_verdict(report: &Report, verbose: bool) -> Screen {
+    let mut screen = Screen::default();
+    if let Some(explanation) = shown_explanation(report) {
+        add_explanation(&mut screen, "", report, explanation, verbose);
+    }
     screen.blank();
     screen
+}
+
+/// The story has the waits of a run that passes.
+fn shown_explanation(report: &Report) -> Option<&Explanation> {
+    let explanation = report.explanation.as_ref()?;
+    let has_lasting_harm = explanation.total.is_some();
+    (has_lasting_harm || !report.outcome.record.violations.is_empty()).then_some(explanation)
 }
 
 /// Adds a line for each check.
@@ -108,8 +127,15 @@ pub fn last_lines(screen: &mut Screen, prefix: &str, lines: &[String]) {
     }
 }
 
-/// Adds the verdict line after `prefix`. With `is_explained`, the cause and the fix of the run's harm follow.
-pub fn verdict(screen: &mut Screen, prefix: &str, report: &Report, is_explained: bool, is_verbose: bool) {
+/// Adds the verdict line after `prefix`, and then the cause and the fix of the run's harm.
+pub fn verdict(screen: &mut Screen, prefix: &str, report: &Report, is_verbose: bool) {
+    add_verdict_line(screen, prefix, report);
+    if let Some(explanation) = &report.explanation {
+        add_explanation(screen, prefix, report, explanation, is_verbose);
+    }
+}
+
+fn add_verdict_line(screen: &mut Screen, prefix: &str, report: &Report) {
     let record = &report.outcome.record;
     let colour = match record.verdict {
         Verdict::Pass if record.violations.is_empty() && record.records.lost == 0 => AnsiColor::Green,
@@ -117,17 +143,17 @@ pub fn verdict(screen: &mut Screen, prefix: &str, report: &Report, is_explained:
         Verdict::Fail | Verdict::Error => AnsiColor::Red,
     };
     screen.paragraph(colour.on_default().bold(), "", &format!("{prefix}{}", verdict_line(report)));
-    let Some(mut explanation) = report.explanation.clone() else { return };
-    if !is_explained {
-        return;
-    }
+}
+
+fn add_explanation(screen: &mut Screen, prefix: &str, report: &Report, explanation: &Explanation, is_verbose: bool) {
+    let (record, mut explanation) = (&report.outcome.record, explanation.clone());
     let max_lines = if is_verbose { usize::MAX } else { Layout::BELOW_VERDICT.max_lines };
     let layout = Layout { indent: if prefix.is_empty() { "" } else { "  " }, max_lines };
     if record.violations.is_empty() {
         layout.add_labelled(screen, "harm", &format!("{}.", explanation.harm));
     }
-    // The story has the steps of a cluster.
-    if explanation.steps_title.is_empty() || !prefix.is_empty() {
+    // Variants are compared by their causes.
+    if !prefix.is_empty() {
         explanation.steps.clear();
     }
     explanation::add(screen, &explanation, layout);
@@ -198,12 +224,15 @@ fn story(screen: &mut Screen, report: &Report, is_verbose: bool) {
 /// Whether the verdict repeats a violation's summary, or has the size of its harm in place of that evidence.
 fn is_in_verdict(report: &Report, oracle: &str, summary: &str, is_verbose: bool) -> bool {
     let Some(explanation) = &report.explanation else {
-        return verdict_line(report).contains(&format!("{oracle}: {summary}"));
+        // The reason of the verdict quotes the first unexpected violation.
+        let record = &report.outcome.record;
+        let first = record.violations.iter().find(|it| !it.expected);
+        return record.verdict == Verdict::Fail && first.is_some_and(|it| it.oracle == oracle && it.summary == summary);
     };
     // Each violation of a flow or of a condition is a harm of its own.
     let has_one_harm = explanation.total.is_some() && report.outcome.record.flows.is_empty();
     let is_counted = has_one_harm && plan::Signature(&explanation.signature).oracle() == oracle;
-    explanation.cause.contains(summary) || (is_counted && !is_verbose)
+    explanation.observed == summary || (is_counted && !is_verbose)
 }
 
 /// The index of the column that only programs fill in the table of services.
@@ -244,16 +273,11 @@ fn service_cells(row: &ServiceRow) -> Vec<Option<String>> {
 }
 
 /// Lists the reasons for failed, aborted and missed records, and the signatures of violations. Empty for a clean run.
-/// A reason for which `is_shown_below` holds is left out.
-fn remarks(report: &Report, is_shown_below: impl Fn(&str) -> bool) -> Vec<String> {
+fn remarks(report: &Report) -> Vec<String> {
     let record = &report.outcome.record;
-    let mut lines = report.outcome.system.map_or_else(Vec::new, |system| record_remarks(record, system));
-    let causes = report.outcome.story.fates.iter().filter_map(|fate| fate.cause.as_deref());
-    if let Some(shown) = causes.into_iter().find(|cause| is_shown_below(cause))
-        && let Some(index) = lines.iter().position(|line| line.ends_with(shown))
-    {
-        lines.remove(index);
-    }
+    let observed = shown_explanation(report).map(|explanation| &explanation.observed);
+    let quoted = report.outcome.story.fates.iter().find(|fate| fate.cause.is_some() && fate.cause.as_ref() == observed);
+    let mut lines = report.outcome.system.map_or_else(Vec::new, |system| record_remarks(record, system, quoted));
     lines.extend(record.excused.iter().map(|excuse| format!("excused: {excuse}")));
     lines.extend(runner::warnings::describe_unchecked(record).filter(|_| record.verdict != Verdict::Error));
     let signatures: Set<&str> = record.violations.iter().map(|violation| violation.signature.as_str()).collect();
@@ -261,7 +285,8 @@ fn remarks(report: &Report, is_shown_below: impl Fn(&str) -> bool) -> Vec<String
     lines
 }
 
-fn record_remarks(record: &RunRecord, system: plan::System) -> Vec<String> {
+/// Leaves out the fate whose cause is `quoted` below the verdict.
+fn record_remarks(record: &RunRecord, system: plan::System, quoted: Option<&FateSummary>) -> Vec<String> {
     let (failed_with, readers) = (Profile::of(system).failed_with, results::variants::readers(system));
     let mut lines = Vec::new();
     for (topic, errors) in &record.errors {
@@ -277,7 +302,10 @@ fn record_remarks(record: &RunRecord, system: plan::System) -> Vec<String> {
     }
     for row in &record.fates {
         let subject = (readers.subject)(row);
-        lines.extend(row.causes.iter().map(|cause| format!("{subject}: {cause}")));
+        let is_quoted = |line: &str| {
+            quoted.is_some_and(|it| (&it.place, &it.reader) == (&row.topic, &row.reader) && it.line == line)
+        };
+        lines.extend(row.causes.iter().filter(|line| !is_quoted(line)).map(|cause| format!("{subject}: {cause}")));
     }
     lines.extend(record.read_outage_lines());
     lines

@@ -67,12 +67,13 @@ pub fn failure(failure: &Signature, heading: &str, program: &str, is_verbose: bo
 
 /// For example `3x lost-write/acked-one, first seed 4; new`.
 pub fn describe_occurrences(failure: &Signature, known: &KnownFailures) -> String {
-    let Signature { count, signature, first_seed, .. } = failure;
-    format!("{count}x {signature}, first seed {first_seed}; {}", ledger::age(known, signature))
+    let Signature { count, signature, first_seed, worst_seed, .. } = failure;
+    let worst = if worst_seed == first_seed { String::new() } else { format!(", worst seed {worst_seed}") };
+    format!("{count}x {signature}, first seed {first_seed}{worst}; {}", ledger::age(known, signature))
 }
 
-/// Renders the summary for a terminal, with each failure's history from the ledger.
-pub fn text(summary: &Summary, program: &str, known: &KnownFailures, is_verbose: bool) -> String {
+/// Renders the counts and the warnings for a terminal.
+pub fn counts(summary: &Summary, program: &str, is_verbose: bool) -> String {
     let Summary { simulated_seconds, core_seconds, .. } = summary;
     let mut text = String::new();
     for (flow, FlowTotals { inputs, without_output, duplicates }) in &summary.flows {
@@ -106,6 +107,12 @@ pub fn text(summary: &Summary, program: &str, known: &KnownFailures, is_verbose:
         text.push('\n');
         text += &variants::render_sweep(&summary.variants, program);
     }
+    text
+}
+
+/// Renders the failures, each with its history from the ledger, and the verdict.
+pub fn failures(summary: &Summary, program: &str, known: &KnownFailures, is_verbose: bool) -> String {
+    let mut text = String::new();
     for signature in &summary.signatures {
         text.push('\n');
         text += &failure(signature, &describe_occurrences(signature, known), program, is_verbose).render(false);
@@ -129,7 +136,7 @@ mod tests {
     fn a_summary_prints_the_counts_of_buggify_errors_and_of_no_other_mark() {
         let mut summary = sweep::Aggregate::default().summary(1);
         summary.marks.extend([("errors/store-call".to_owned(), 7), ("broker/applies-late".to_owned(), 2)]);
-        let text = super::text(&summary, "odradek", &Default::default(), false);
+        let text = super::counts(&summary, "odradek", false);
         assert!(text.contains("\nbuggify errors: store-call 7\n") && !text.contains("applies-late"), "{text}");
     }
 }

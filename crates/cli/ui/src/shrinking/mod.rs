@@ -9,7 +9,7 @@ use plan::Plan;
 use runner::error::CliError;
 use runner::progress::LineThrottle;
 use runner::{Checkpoints, Job, Pool, Worker};
-use shrink::{Runner, Search, ShrinkTarget, Size};
+use shrink::{Failure, Runner, Search, ShrinkTarget, Size};
 
 /// The state that the runners of one search share.
 pub struct Shared(Mutex<SharedState>);
@@ -49,7 +49,7 @@ impl Shared {
 }
 
 /// Runs candidates in one worker process, with a timeout for each run.
-pub struct WorkerRunner<'a> {
+struct WorkerRunner<'a> {
     worker: &'a mut Worker,
     timeout: Duration,
     shared: &'a Shared,
@@ -57,24 +57,27 @@ pub struct WorkerRunner<'a> {
 }
 
 impl Runner for WorkerRunner<'_> {
-    fn fails(&mut self, plan: &Plan, wanted: &str) -> bool {
+    fn failure(&mut self, plan: &Plan, wanted: &str) -> Option<Failure> {
         if self.shared.lock().error.is_some() {
-            return false;
+            return None;
         }
         // Only the smallest failing plan is reported, after a run from the start.
         let job = Job { checkpoints: self.checkpoints, repeats_failure: true, ..Job::new(plan, self.timeout) };
-        let has_failed = match self.worker.run(&job) {
-            Ok(report) => report.fails_with(wanted),
+        let failure = match self.worker.run(&job) {
+            Ok(report) if report.fails_with(wanted) => {
+                Some(Failure { record: report.outcome.record, story: report.outcome.story })
+            }
+            Ok(_) => None,
             Err(error) => {
                 self.shared.lock().error = Some(error);
-                false
+                None
             }
         };
         // Without programs, a search takes seconds.
         if plan.has_processes() {
-            self.shared.count(plan, has_failed);
+            self.shared.count(plan, failure.is_some());
         }
-        has_failed
+        failure
     }
 }
 
@@ -86,8 +89,9 @@ pub fn search<'a>(
     max_attempts: usize,
     shared: &'a Shared,
     checkpoints: Option<&'a Checkpoints>,
-) -> Result<Search<WorkerRunner<'a>>, CliError> {
+) -> Result<Search<'a>, CliError> {
     let workers = pool.workers(max_attempts.max(1)).iter_mut();
-    let workers = workers.map(|worker| WorkerRunner { worker, timeout, shared, checkpoints }).collect();
+    let workers: Vec<WorkerRunner<'a>> =
+        workers.map(|worker| WorkerRunner { worker, timeout, shared, checkpoints }).collect();
     Search::new(target, workers, max_attempts).map_err(|error| CliError::input(format!("error: {error}")))
 }

@@ -42,7 +42,7 @@ pub static GLOSSARY: &[(&str, &[Term])] = &[
     ]),
     ("Results", &[
         term(&["verdict", "PASS", "FAIL", "INCOMPLETE", "ERROR", "passed", "broke"], "PASS: all expectations held, on evidence. FAIL: one did not. INCOMPLETE: none failed, but one was not checked. ERROR (in a sweep: broke): the run did not finish."),
-        term(&["failure", "harm", "cause", "fix"], "A failure is a run in which a check fails. Its harm is what happened to the messages, with a count. Its cause is the setting, fault or mistake behind that. A fix that is a setting was tried in a further run."),
+        term(&["failure", "harm", "cause", "fix"], "A failure is a run in which a check fails. Its harm is what happened to the messages, with a count. Its cause is the setting, fault or mistake that further runs have shown to be behind that. A fix that is a setting was tried."),
         term(&["oracle"], "A check of one property over a run's events. `odradek explain oracles` lists them."),
         term(&["checks", "facts", "proved"], "The number of times that an oracle checked its property. `verdict.json` calls it `facts`."),
         term(&["violation", "violations"], "A failed check. It fails the run unless `violation` under `[expect]` names its oracle. One violation in the story may cover many records; the table of oracles counts each record."),

@@ -198,6 +198,8 @@ fn violations(plan: &Plan, recording: &Recording) -> Vec<ViolationRecord> {
         signature: finding.signature.clone(),
         event: finding.event.0,
         at: format!("{:.3}s", finding.at as f64 / 1e9),
+        at_ns: Some(finding.at),
+        count: Some(finding.count),
         summary: finding.summary.clone(),
         partition: finding.subject.partition().map(|partition| partition.to_string()),
         subject: finding.participant.map(|participant| participant.to_string()),

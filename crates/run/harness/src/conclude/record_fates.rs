@@ -37,7 +37,10 @@ pub(crate) fn summaries(rows: &[FateRow]) -> Vec<FateSummary> {
                 ..FateSummary::default()
             };
             let causes = row.causes.iter().filter(|cause| cause.fate == *fate);
-            summary.cause = causes.max_by_key(|cause| cause.count).map(|cause| cause.why.clone());
+            if let Some(cause) = causes.max_by_key(|cause| cause.count) {
+                summary.cause = Some(cause.why.clone());
+                summary.line = cause.line();
+            }
             summaries.push(summary);
         }
     }

@@ -52,7 +52,7 @@ pub async fn run_phases(mut run: RunContext, setup: Setup) -> Option<Recording> 
     let Setup { components, external, extras, mode, extensions } = setup;
     run.listeners = components.iter().flat_map(|component| component.listeners(&run.plan)).collect();
     run.has_external_brokers = external.is_some();
-    let folds = new_folds(&run, &components, extras);
+    let folds = new_folds(&run, &components, &extras);
     let judge = Judge::new(run.world.clone(), run.plan.clone(), folds, run.progress.clone(), mode);
     judge.start();
     let injector = Injector::new(&run, components.clone(), judge.clone());
@@ -66,7 +66,7 @@ pub async fn run_phases(mut run: RunContext, setup: Setup) -> Option<Recording> 
     (!driver.judge.needs_rerun()).then_some(recording)
 }
 
-fn new_folds(run: &RunContext, components: &Components, extras: Extras) -> Folds {
+fn new_folds(run: &RunContext, components: &Components, extras: &Extras) -> Folds {
     let (plan, mut context) = (&run.plan, Context::default());
     components.iter().for_each(|component| component.extend_context(run, &mut context));
     run.user_services.relax_context(&mut context, plan);
@@ -76,6 +76,7 @@ fn new_folds(run: &RunContext, components: &Components, extras: Extras) -> Folds
     let mut folds =
         Folds::new(plan, new_oracles(plan, components, context), digest, of_components, run.user_services.clone());
     (folds.coverage, folds.meter) = (coverage, extras.measures.then(|| Meter::new(plan)));
+    folds.state.harmless_faults = extras.harmless_faults.iter().map(trace::Name::from).collect();
     folds
 }
 

@@ -102,6 +102,7 @@ impl UserServices {
                     evidence,
                     subject: trace::Subject::Run,
                     participant: None,
+                    count: 1,
                 });
             }
         }

@@ -22,7 +22,7 @@ impl Harms<'_> {
 
     /// The worst harm of any kind.
     pub fn worst(self) -> Option<Explanation> {
-        self.of_data().or_else(|| self.wait("")).or_else(|| self.repeats())
+        self.of_data().or_else(|| longest_wait(self.story, "").map(Explanation::of_wait)).or_else(|| self.repeats())
     }
 
     /// The worst harm to the records themselves.
@@ -36,6 +36,7 @@ impl Harms<'_> {
         let lost = self.story.fates.iter().filter(|fate| fate.fate == judge::Fate::Lost.label());
         if let Some(cause) = lost.max_by_key(|fate| fate.count).and_then(|fate| fate.cause.as_ref()) {
             loss.cause = format!("A {} was lost because {cause}.", self.terms().record);
+            loss.observed.clone_from(cause);
         }
         Some(loss)
     }
@@ -80,32 +81,27 @@ impl Harms<'_> {
             count: Some(fate.count),
             total: Some(fate.total),
             cause: cause_of(fate),
-            ..Explanation::default()
-        })
-    }
-
-    /// The longest wait of a client, a topic or a queue that `subject` names.
-    pub fn wait_of(self, subject: &str) -> Option<Explanation> {
-        let wait = longest_wait(self.story, subject)?;
-        if names(subject, &wait.client) || names(subject, &wait.place) { self.wait(subject) } else { None }
-    }
-
-    /// The [`longest_wait`].
-    pub fn wait(self, subject: &str) -> Option<Explanation> {
-        let wait = longest_wait(self.story, subject)?;
-        Some(Explanation {
-            harm: format!("{} {}", wait.label, wait.effect),
-            count: Some(wait.seconds),
-            cause: sentence(&wait.describe_cause().unwrap_or_default()),
+            observed: fate.cause.clone().unwrap_or_default(),
             ..Explanation::default()
         })
     }
 }
 
+impl Explanation {
+    /// A wait with the obstacle that was observed.
+    pub fn of_wait(wait: &Wait) -> Explanation {
+        Explanation {
+            harm: format!("{} {}", wait.label, wait.effect),
+            count: Some(wait.seconds),
+            wait: Some(wait.clone()),
+            cause: sentence(wait.cause.as_deref().unwrap_or_default()),
+            ..Explanation::default()
+        }
+    }
+}
+
 /// The wait that best explains a violation. One whose client, topic or queue is a word of `subject` is preferred.
 pub fn longest_wait<'a>(story: &'a Story, subject: &str) -> Option<&'a Wait> {
-    // A writer that waits also starves the readers.
-    let weight = |wait: &Wait| if wait.is_write { 2 * wait.seconds } else { wait.seconds };
     story
         .waits
         .iter()
@@ -113,7 +109,19 @@ pub fn longest_wait<'a>(story: &'a Story, subject: &str) -> Option<&'a Wait> {
         .max_by_key(|wait| (names(subject, &wait.client), names(subject, &wait.place), weight(wait)))
 }
 
-fn names(subject: &str, name: &str) -> bool {
+/// The waits as `show --why wait:N` numbers them: the long ones first, and among them the [`longest_wait`].
+pub fn waits_by_length(story: &Story) -> Vec<&Wait> {
+    let mut lists = [Vec::from_iter(&story.waits), Vec::from_iter(&story.short_waits)];
+    lists.iter_mut().for_each(|waits| waits.sort_by_key(|wait| std::cmp::Reverse(weight(wait))));
+    lists.concat()
+}
+
+/// A writer that waits also starves the readers.
+fn weight(wait: &Wait) -> u64 {
+    if wait.is_write { 2 * wait.seconds } else { wait.seconds }
+}
+
+pub(super) fn names(subject: &str, name: &str) -> bool {
     subject.split(['(', ')', '/', ' ', ',']).any(|word| word == name)
 }
 

@@ -3,6 +3,7 @@
 //! A run, a sweep and a table all build this structure, and the terminal, the pages, JUnit and the app only render it.
 
 mod affected;
+mod experiments;
 mod harm;
 mod history;
 mod kafka;
@@ -13,12 +14,15 @@ mod queue;
 mod steps;
 
 use outcome::causes::SourceLine;
+use plan::{Flow, Program, Signature};
 use serde::{Deserialize, Serialize};
+use state::story::Wait;
 
 pub use self::affected::{Affected, Unit};
-pub use self::harm::longest_wait;
+pub use self::experiments::{FaultsResult, NeededFaults};
+pub use self::harm::{longest_wait, waits_by_length};
 pub use self::history::{Observed, is_needed_for_steps, report_of};
-pub use self::of_run::{place_of, subject_of, worst_violation};
+pub use self::of_run::{place_of, subject_of, wait_of, worst_violation};
 
 /// The field `explanation` of a run, of a sweep's signature and of a table's finding.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -36,8 +40,20 @@ pub struct Explanation {
     /// The harmed records or messages.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub affected: Vec<Affected>,
-    /// A sentence or two. Empty if the run does not show the cause.
+    /// The harm, if it is a wait.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub wait: Option<Wait>,
+    /// A few sentences: what further runs have shown, and what was observed.
     pub cause: String,
+    /// The summary of the violation or the cause of the fate, if `cause` quotes it.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub observed: String,
+    /// `None` unless the run was repeated with fewer faults.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub faults: Option<NeededFaults>,
+    /// Whether the harm has had its further runs.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_complete: bool,
     pub fix: Option<Fix>,
     /// For example `the steps of o-7`.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -132,9 +148,15 @@ impl Explanation {
         affected::describe_all(&self.affected, max_ranges)
     }
 
-    /// Whether a further run has confirmed the fix, or has found the lines of code.
-    pub fn has_further_runs(&self) -> bool {
-        self.fix.as_ref().is_some_and(|fix| !fix.tried.is_empty()) || self.steps.iter().any(|step| step.code.is_some())
+    /// Whether [`Explanation::cause`] is more than an observation. The steps of a program are compared with its undisturbed run.
+    pub fn has_cause(&self) -> bool {
+        let is_of_program = [Flow::SLUG, Program::SLUG].contains(&Signature(&self.signature).oracle());
+        self.faults.is_some() || self.fix.is_some() || is_of_program
+    }
+
+    /// Orders the harms of one signature: records count for more than seconds.
+    pub fn severity(&self) -> (bool, u64) {
+        (self.total.is_some(), self.count.unwrap_or(0))
     }
 }
 

@@ -4,13 +4,18 @@ use figures::text::counted;
 use outcome::{FlowHarm, RunRecord, Verdict, ViolationRecord};
 use plan::allowances::covers_signature;
 use plan::{Flow, Plan, Program, Signature};
-use state::story::Story;
+use state::story::{Story, Wait};
 
-use super::harm::Harms;
+use super::harm::{Harms, longest_wait, names};
 use super::{Explanation, Fix, kafka, sentence};
 
 /// The oracle that finds lost records and messages.
 const LOST_WRITE: &str = "lost-write";
+/// The functions of conditions that a wait changes.
+const FUNCTIONS_OF_WAITS: [&str; 9] =
+    ["blocked", "leaderless", "acked", "failed", "lag", "depth", "ready", "unacked", "delivered"];
+/// Those of them that a writer's wait changes.
+const FUNCTIONS_OF_WRITES: [&str; 4] = ["blocked", "leaderless", "acked", "failed"];
 
 /// The violation that a result leads with: an unexpected one before an expected one, and one in the user's terms before the broken
 /// invariant that led to it.
@@ -55,13 +60,19 @@ impl Explanation {
         if record.verdict == Verdict::Error || has_only_reason || fails_otherwise {
             return None;
         }
+        Some(Explanation::of_violation(plan, record, story, violation))
+    }
+
+    /// Explains one of the record's violations.
+    pub fn of_violation(plan: &Plan, record: &RunRecord, story: &Story, violation: &ViolationRecord) -> Explanation {
+        let harms = Harms { plan, record, story };
         let mut explanation = match flow_harm(record, violation) {
             Some(_) => Explanation::of_record(record, violation),
             None => of_oracle(plan, harms, violation),
         };
         explanation.signature.clone_from(&violation.signature);
         explanation.cause.insert_str(0, &story.likely_cause);
-        Some(record.causes_of(&violation.signature).take(1).fold(explanation, Explanation::with_cause))
+        record.causes_of(&violation.signature).take(1).fold(explanation, Explanation::with_cause)
     }
 
     /// Explains one violation as far as the record does without the story. It has no steps.
@@ -100,7 +111,13 @@ fn of_check(record: &RunRecord, violation: &ViolationRecord) -> Explanation {
         }
         None => format!("The check `{}` failed{times}", violation.oracle),
     };
-    Explanation { harm, count, cause: sentence(&violation.summary), ..Explanation::default() }
+    Explanation {
+        harm,
+        count,
+        cause: sentence(&violation.summary),
+        observed: violation.summary.clone(),
+        ..Explanation::default()
+    }
 }
 
 /// The rest of a sentence that begins with a service, for the kind in the signature of its violation.
@@ -116,7 +133,7 @@ fn harm_of_program(kind: &str) -> String {
 }
 
 fn of_oracle(plan: &Plan, harms: Harms<'_>, violation: &ViolationRecord) -> Explanation {
-    let wait = || harms.wait(subject_of(violation));
+    let wait = wait_of(plan, harms.story, violation).map(Explanation::of_wait);
     let harm = match violation.oracle.as_str() {
         LOST_WRITE => harms.loss().or_else(|| harms.missed()),
         "duplicate" | "idempotence" => harms.duplicates(),
@@ -124,17 +141,20 @@ fn of_oracle(plan: &Plan, harms: Harms<'_>, violation: &ViolationRecord) -> Expl
         "redelivery" => harms.repeats(),
         "unprocessed" | "never-read" | "skipped" => harms.missed(),
         "unseen" => harms.missed().map(|mut missed| {
-            let wait = wait();
             // That the messages are still in their queue says less than a wait does.
-            if violation.signature == "unseen/left-in-queue" && harms.wait_of(subject_of(violation)).is_some() {
+            if violation.signature == "unseen/left-in-queue" && wait.is_some() {
                 missed.cause.clear();
             }
             with_cause_of(missed, wait)
         }),
-        // No client's wait explains why a broker has exited.
-        "liveness" if Signature(&violation.signature).kind() == "halted" => None,
-        "liveness" => wait().or_else(|| harms.missed().map(|missed| Explanation { cause: String::new(), ..missed })),
-        "never" | "eventually" => condition_of(violation).and_then(|text| of_condition(plan, harms, text)),
+        "liveness" if has_halted(violation) => None,
+        "liveness" => {
+            let loss = if harms.record.records.unreadable > 0 { harms.loss() } else { None };
+            // The violation has the state at the end, which says more than the samples of a wait.
+            let harm = loss.or(wait).or_else(|| harms.missed());
+            harm.map(|harm| Explanation { cause: String::new(), ..harm })
+        }
+        "never" | "eventually" => of_condition(plan, harms, violation, wait),
         _ => None,
     };
     let has_harm = harm.is_some();
@@ -144,13 +164,16 @@ fn of_oracle(plan: &Plan, harms: Harms<'_>, violation: &ViolationRecord) -> Expl
     }
     if has_harm && let Some(anomaly) = known_anomaly(plan, violation) {
         anomaly.clone_into(&mut explanation.cause);
+        explanation.observed.clear();
     } else if violation.oracle == LOST_WRITE
         && let Some(cause) = kafka::cause_of_loss(harms, violation)
     {
         explanation.cause = cause;
+        explanation.observed.clear();
     }
     if explanation.cause.is_empty() {
         explanation.cause = sentence(&violation.summary);
+        explanation.observed.clone_from(&violation.summary);
     }
     if let Some(flaws) = describe_flaws(plan) {
         explanation.cause = format!("{} {flaws}", explanation.cause);
@@ -159,16 +182,52 @@ fn of_oracle(plan: &Plan, harms: Harms<'_>, violation: &ViolationRecord) -> Expl
 }
 
 /// The harm that a condition measures. Another harm of the run may have nothing to do with the condition.
-fn of_condition(plan: &Plan, harms: Harms<'_>, text: &str) -> Option<Explanation> {
-    let mut conditions = plan.expect.never.iter().chain(plan.expect.eventually.iter().map(|it| &it.that));
-    let condition = conditions.find(|condition| condition.to_string() == text)?;
-    condition.comparisons().into_iter().find_map(|comparison| match comparison.function.name {
-        "blocked" | "leaderless" | "lag" | "depth" | "ready" | "unacked" | "acked" | "failed" => harms.wait_of(text),
-        "delivered" => harms.loss().or_else(|| harms.missed()).or_else(|| harms.wait_of(text)),
+fn of_condition(
+    plan: &Plan,
+    harms: Harms<'_>,
+    violation: &ViolationRecord,
+    wait: Option<Explanation>,
+) -> Option<Explanation> {
+    functions_of(plan, violation).into_iter().find_map(|function| match function {
+        "delivered" => harms.loss().or_else(|| harms.missed()).or_else(|| wait.clone()),
         "dead-letters" => harms.missed(),
         "redelivered" => harms.repeats(),
+        _ if FUNCTIONS_OF_WAITS.contains(&function) => wait.clone(),
         _ => None,
     })
+}
+
+/// The functions in the condition that a violation is about.
+fn functions_of(plan: &Plan, violation: &ViolationRecord) -> Vec<&'static str> {
+    let conditions = plan.expect.never.iter().chain(plan.expect.eventually.iter().map(|it| &it.that));
+    let own = conditions.filter(|condition| condition_of(violation) == Some(&condition.to_string()));
+    own.flat_map(|condition| condition.comparisons()).map(|comparison| comparison.function.name).collect()
+}
+
+/// No client's wait explains why a broker has exited.
+fn has_halted(violation: &ViolationRecord) -> bool {
+    Signature(&violation.signature).kind() == "halted"
+}
+
+/// The wait that a violation is about: the one that went on at its time, or else the longest of its subject.
+pub fn wait_of<'a>(plan: &Plan, story: &'a Story, violation: &ViolationRecord) -> Option<&'a Wait> {
+    let subject = subject_of(violation);
+    let is_named = |wait: &&Wait| names(subject, &wait.client) || names(subject, &wait.place);
+    match violation.oracle.as_str() {
+        "liveness" if !has_halted(violation) => longest_wait(story, subject),
+        "unseen" => longest_wait(story, subject).filter(is_named),
+        "never" | "eventually" => {
+            let functions = functions_of(plan, violation);
+            functions.iter().find(|function| FUNCTIONS_OF_WAITS.contains(function))?;
+            let is_current = |wait: &&Wait| violation.at_ns.is_some_and(|at| (wait.at..=wait.end()).contains(&at));
+            let is_of_writes = functions.iter().any(|function| FUNCTIONS_OF_WRITES.contains(function));
+            let current = story.all_waits().filter(is_named).filter(is_current);
+            let current =
+                current.max_by_key(|wait| (names(subject, &wait.client), wait.is_write == is_of_writes, wait.seconds));
+            current.or_else(|| longest_wait(story, subject).filter(is_named))
+        }
+        _ => None,
+    }
 }
 
 fn with_cause_of(explanation: Explanation, wait: Option<Explanation>) -> Explanation {

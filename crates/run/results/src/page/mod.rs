@@ -3,6 +3,7 @@
 mod of_sweep;
 mod of_table;
 
+pub use self::of_sweep::Merged;
 use std::path::{Path, PathBuf};
 
 use outcome::causes::{Difference, Mark, SourceLine};

@@ -5,15 +5,18 @@ use std::path::{Path, PathBuf};
 
 use figures::text::counted;
 use outcome::Conclusion;
+use sorted::Set;
 
 use super::{Entry, GridCell, GridRow, Page, Tone};
+use crate::Key;
 use crate::crash_points::Violation;
 use crate::explanation::Explanation;
-use crate::sweep::{LastSweep, Line};
+use crate::sweep::{Line, Summary};
 
 /// The number of a finding's runs that are listed.
 const MAX_RUNS: usize = 20;
-const NO_VERDICT: &str = "The sweep has not ended, or an earlier release ran it. `odradek merge` gives its verdict.";
+const NO_VERDICT: &str =
+    "`odradek report` and `odradek merge` give the verdict, which also needs all seeds, marks and repeated runs.";
 const CONCLUSIONS: [(Conclusion, &str); 4] = [
     (Conclusion::Pass, "passed"),
     (Conclusion::Fail, "failed"),
@@ -21,20 +24,29 @@ const CONCLUSIONS: [(Conclusion, &str); 4] = [
     (Conclusion::Error, "broke"),
 ];
 
+/// The results in a sweep's folder, as `odradek merge` concludes them.
+pub struct Merged {
+    pub summary: Summary,
+    /// The signatures that the ledger has from other sweeps. `None` if it does not have this one.
+    pub known: Option<Set<String>>,
+    /// The keys of the runs that count. The folder may also have those of earlier versions.
+    pub runs: Set<Key>,
+}
+
 impl Page {
-    /// The verdict is that of `last`. Without it, the page only counts the runs.
-    pub fn of_sweep(folder: &Path, lines: &[Line], last: Option<&LastSweep>) -> Page {
-        let runs = current_runs(lines, last);
+    /// The verdict is that of `merged`. Without it, the page only counts the runs.
+    pub fn of_sweep(folder: &Path, lines: &[Line], merged: Option<&Merged>) -> Page {
+        let runs = current_runs(lines, merged);
         let page = Page {
             title: format!("sweep in {}", folder.display()),
-            entries: entries(folder, &runs, last),
+            entries: entries(folder, &runs, merged),
             columns: CONCLUSIONS.iter().map(|(_, label)| (*label).to_owned()).collect(),
             rows: runs.chunk_by(|one, next| one.name() == next.name()).map(|runs| grid_row(folder, runs)).collect(),
             ..Page::default()
         };
-        let Some(LastSweep { summary, .. }) = last else {
+        let Some(Merged { summary, .. }) = merged else {
             let failed = runs.iter().filter(|line| line.record.conclusion() != Conclusion::Pass).count();
-            let verdict = format!("No verdict: {failed} of {} did not pass", counted(runs.len() as u64, "stored run"));
+            let verdict = format!("{failed} of {} did not pass", counted(runs.len() as u64, "stored run"));
             return Page { verdict, reasons: vec![NO_VERDICT.to_owned()], ..page };
         };
         Page {
@@ -47,10 +59,10 @@ impl Page {
     }
 }
 
-/// The last result of each run of the last sweep. The file also has the results of earlier sweeps.
-fn current_runs<'a>(lines: &'a [Line], last: Option<&LastSweep>) -> Vec<&'a Line> {
-    let is_current = |line: &&Line| match last {
-        Some(last) => last.runs.contains(&line.key),
+/// The last result of each run that counts, or else of each run of the last sweep.
+fn current_runs<'a>(lines: &'a [Line], merged: Option<&Merged>) -> Vec<&'a Line> {
+    let is_current = |line: &&Line| match merged {
+        Some(merged) => merged.runs.contains(&line.key),
         None => lines.last().is_some_and(|it| (&it.extent, &it.executable) == (&line.extent, &line.executable)),
     };
     let latest: BTreeMap<_, &Line> =
@@ -70,11 +82,11 @@ fn has_directory(line: &Line) -> bool {
     !line.name_is_taken && line.guided.as_ref().is_none_or(|it| it.option.is_empty())
 }
 
-fn entries(folder: &Path, runs: &[&Line], last: Option<&LastSweep>) -> Vec<Entry> {
+fn entries(folder: &Path, runs: &[&Line], merged: Option<&Merged>) -> Vec<Entry> {
     let mut groups: BTreeMap<String, (Violation, Vec<&Line>)> = BTreeMap::new();
     let mut failed: Vec<&&Line> = runs.iter().filter(|line| line.record.conclusion() != Conclusion::Pass).collect();
     // The first run of a group is its example.
-    failed.sort_by_key(|line| !line.explanation.as_ref().is_some_and(Explanation::has_further_runs));
+    failed.sort_by_key(|line| std::cmp::Reverse(line.explanation.as_ref().map(Explanation::severity)));
     for line in failed {
         let all = Violation::all_of(&line.record, line.explanation.as_ref(), "");
         for leader in all.iter().map(|violation| violation.leader(&all)) {
@@ -91,7 +103,8 @@ fn entries(folder: &Path, runs: &[&Line], last: Option<&LastSweep>) -> Vec<Entry
         entry.file.clone_from(&lines[0].file);
         entry.label = lines[0].record.conclusion().label().to_owned();
         let mut signatures = lines.iter().filter_map(|line| line.signature());
-        entry.is_known = last.map(|last| signatures.all(|signature| last.known.contains(&signature)));
+        let known = merged.and_then(|merged| merged.known.as_ref());
+        entry.is_known = known.map(|known| signatures.all(|signature| known.contains(&signature)));
         let again = format!("run {}", lines[0].run_arguments());
         let why = std::mem::replace(&mut entry.explanation.command, again);
         if has_directory(lines[0]) {

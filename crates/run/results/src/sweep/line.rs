@@ -35,6 +35,9 @@ pub struct Guided {
     /// The option of `odradek run` that continues the record's seed, after a space. Empty for a seed's own plan.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub option: String,
+    /// The seed and the millisecond of each continuation. Only the sweep that made them needs them.
+    #[serde(skip)]
+    pub steps: Vec<(u64, u32)>,
     /// In a sweep's first line, the states that its corpus had.
     #[serde(default, skip_serializing_if = "StateIds::is_empty")]
     pub corpus_states: StateIds,

@@ -2,12 +2,10 @@
 
 mod command;
 pub mod extent;
-mod last;
 mod line;
 mod summary;
 
 pub use self::command::RunCommand;
 pub use self::extent::Extent;
-pub use self::last::{LAST_SWEEP, LastSweep};
 pub use self::line::{Guided, Line, Position, RESULTS, StateIds};
 pub use self::summary::{FlowTotals, NO_FAULT, Signature, StateSummary, Summary, UNLIMITED_SEEDS};

@@ -25,13 +25,15 @@ pub struct Signature {
     pub count: u64,
     /// The lowest seed that shows it.
     pub first_seed: u64,
+    /// The seed with the largest harm; of several, the lowest.
+    pub worst_seed: u64,
     /// The seed that shows it in the least wall time.
     pub fastest_seed: u64,
     /// That run's wall time.
     pub fastest_seconds: f64,
     /// The reason for the fastest run's verdict.
     pub summary: String,
-    /// The harm of one run, its cause and its fix. A run whose fix was tried is preferred to the fastest.
+    /// The harm of the worst run, its cause and its fix.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub explanation: Option<Explanation>,
     #[serde(skip)]
@@ -46,9 +48,8 @@ pub struct Signature {
     pub save: Option<String>,
 }
 
-/// The last line of `sweep --json`. A page builds its findings and its grid from the runs, so those fields are not read.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
+/// The last line of `sweep --json`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Summary {
     /// Always `summary`.
     #[serde(rename = "type")]
@@ -93,10 +94,8 @@ pub struct Summary {
     #[serde(skip_serializing_if = "Map::is_empty")]
     pub flows: Map<String, FlowTotals>,
     /// Distinct failures, the most frequent first.
-    #[serde(skip_deserializing)]
     pub signatures: Vec<Signature>,
     /// The results of each variant. Empty if no scenario has variants.
-    #[serde(skip_deserializing)]
     pub variants: Vec<Row>,
     /// Marks reached, with their counts.
     pub marks: Map<String, u64>,
@@ -115,7 +114,7 @@ pub struct Summary {
 }
 
 /// The sums of a flow's counts, whether or not the scenario permits them.
-#[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize)]
 pub struct FlowTotals {
     pub inputs: u64,
     pub without_output: u64,

@@ -5,13 +5,16 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use plan::Plan;
+use results::VerdictFile;
 use tempfile::TempDir;
 
 use super::{
     DIGEST, EarlierRun, FILES, HTML_PREFIX, Location, OUTPUT, PLAN, REDACTED, REDACTED_PREFIX, REPORT, TRACE, VERDICT,
+    verdict_file,
 };
 use crate::error::CliError;
 use crate::files::input::{self, TEXT_LIMIT};
+use crate::files::lines::end_line;
 use crate::files::output::{self, TEMP_PREFIX};
 use crate::secrets::stored_plan;
 use crate::{Report, programs};
@@ -135,6 +138,31 @@ impl Draft {
 
 fn replaced_files(keeps_plan: bool) -> impl Iterator<Item = &'static str> {
     FILES.into_iter().filter(move |name| !(keeps_plan && *name == PLAN))
+}
+
+/// Replaces the verdict of a stored run, whose explanation further runs have completed. Returns the file's content.
+/// Another command may have replaced the run meanwhile, and its verdict then stays.
+pub fn store_explanation(directory: &Path, report: &Report) -> Result<String, CliError> {
+    let (record, path) = (&report.outcome.record, directory.join(VERDICT));
+    let stored = input::peek(&path, TEXT_LIMIT).and_then(|bytes| VerdictFile::from_json(&bytes).ok());
+    let Some(stored) = stored.filter(|stored| stored.record.fingerprint == record.fingerprint) else {
+        return end_line(
+            VerdictFile { explanation: report.explanation.clone(), ..verdict_file(record, None, &[]) }.to_json(),
+        );
+    };
+    let VerdictFile { record: stored, warnings, measures, waits, commit, source, directory: moved, .. } = stored;
+    let record = &stored.with_causes_of(record);
+    let explanation = report.explanation.clone();
+    let text = end_line(
+        VerdictFile { record, warnings, explanation, measures, waits, commit, source, directory: moved }.to_json(),
+    )?;
+    let replace = || {
+        let temporary = tempfile::Builder::new().prefix(TEMP_PREFIX).tempdir_in(directory)?;
+        fs::write(temporary.path().join(VERDICT), &text)?;
+        fs::rename(temporary.path().join(VERDICT), &path)
+    };
+    replace().map_err(|error| CliError::file(&path, "write", &error))?;
+    Ok(text)
 }
 
 /// Whether `directory` is new, empty or a run directory. A `plan.toml` alone proves nothing: a user may have written it.

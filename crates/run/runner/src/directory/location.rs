@@ -124,7 +124,8 @@ impl Location {
         let directory = self.default_directory.is_some().then(|| self.directory.clone());
         let file = verdict_file(&report.outcome.record, report.outcome.measures, &report.outcome.warnings);
         let explanation = report.explanation.clone();
-        end_line(VerdictFile { explanation, source: Some(self.source.clone()), directory, ..file }.to_json())
+        let waits = report.outcome.story.waits.clone();
+        end_line(VerdictFile { explanation, waits, source: Some(self.source.clone()), directory, ..file }.to_json())
     }
 }
 

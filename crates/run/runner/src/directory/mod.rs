@@ -10,7 +10,7 @@ use results::VerdictFile;
 use results::sweep::Line;
 use serde::Deserialize;
 
-pub use draft::Draft;
+pub use draft::{Draft, store_explanation};
 pub use location::{Location, continue_option, source_of};
 
 use crate::build;
@@ -62,6 +62,7 @@ fn verdict_file<'a>(
         warnings: warnings.to_vec(),
         explanation: None,
         measures,
+        waits: Vec::new(),
         commit,
         source: None,
         directory: None,

@@ -60,6 +60,8 @@ struct Request {
     retries: Vec<Retry>,
     #[serde(default)]
     inspection: Option<stacks::Inspection>,
+    #[serde(default)]
+    harmless_faults: Vec<String>,
 }
 
 /// The progress of a run.
@@ -219,6 +221,7 @@ impl Process {
             cache,
             retries: [&pass.job.retries, retries].concat(),
             inspection: pass.job.inspection.clone(),
+            harmless_faults: pass.job.harmless_faults.clone(),
         };
         let line = serde_json::to_string(&request).map_err(|error| WorkerError::Runner(error.to_string()))? + "\n";
         let sent = self.input.write_all(line.as_bytes()).map_err(|_| RecvTimeoutError::Disconnected);

@@ -138,7 +138,11 @@ fn run_job(
         variant: job.variant.clone(),
         again: job.again.clone(),
         progress: progress.clone(),
-        extras: Extras { measures: job.is_measured, coverage: job.has_coverage },
+        extras: Extras {
+            measures: job.is_measured,
+            coverage: job.has_coverage,
+            harmless_faults: job.harmless_faults.clone(),
+        },
         cache: cache.cloned(),
         inspection: job.inspection.clone(),
         references: references.clone(),

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use results::crash_points::{TABLES, Table};
 use results::json::Json;
 use results::page::{Page, locate_run};
-use results::sweep::{LAST_SWEEP, LastSweep, Line, RESULTS};
+use results::sweep::{Line, RESULTS};
 
 /// The size from which a file of results is refused, in bytes.
 const MAX_BYTES: u64 = 256 << 20;
@@ -25,11 +25,9 @@ impl Results {
     /// Each run of the pages gets its folder below `folder`. A cell whose run has no trace there gets none.
     pub fn read(folder: &Path) -> Result<Results, String> {
         let mut pages: Vec<Page> = read_lines(&folder.join(TABLES), Table::parse)?.iter().map(Page::of_table).collect();
-        let lines: Vec<Line> = read_lines(&folder.join(RESULTS), parse_json)?;
-        let last: Option<LastSweep> = read_lines(&folder.join(LAST_SWEEP), parse_json)?.pop();
-        if !lines.is_empty() || last.is_some() {
-            pages.push(Page::of_sweep(folder, &lines, last.as_ref()));
-        }
+        let lines: Vec<Line> =
+            read_lines(&folder.join(RESULTS), |line| Json::from_json(line.as_bytes()).map_err(|it| it.to_string()))?;
+        pages.extend((!lines.is_empty()).then(|| Page::of_sweep(folder, &lines, None)));
         let locate = |stored: &Path| {
             Some(folder.join(locate_run(folder, stored)?)).filter(|run| run.join("trace.jsonl.zst").is_file())
         };
@@ -48,10 +46,6 @@ impl Results {
             Ok(Results { folder: folder.into(), pages })
         }
     }
-}
-
-fn parse_json<T: Json>(line: &str) -> Result<T, String> {
-    T::from_json(line.as_bytes()).map_err(|error| error.to_string())
 }
 
 /// A sweep that is running may have written only a part of its last line, which is left out.

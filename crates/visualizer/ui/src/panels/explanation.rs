@@ -16,7 +16,7 @@ pub(crate) fn sentences(explanation: &Explanation, tokens: &Tokens, ui: &mut Ui)
         show_sentence("Which: ", &explanation.describe_affected(MAX_RANGES), ui);
     }
     if !explanation.cause.is_empty() {
-        show_sentence("Cause: ", &explanation.cause, ui);
+        show_sentence(if explanation.has_cause() { "Cause: " } else { "Seen: " }, &explanation.cause, ui);
     }
     if let Some(fix) = &explanation.fix {
         show_sentence("Fix: ", &fix.text, ui);

@@ -59,7 +59,11 @@ fn judge(
         Some(error) => return Err(CliError::broken(format!("error: {error}"))),
     };
     if report.outcome.record.conclusion() == outcome::Conclusion::Fail {
-        fixes::complete(worker, &case.plan, &mut report, None, job.timeout);
+        let request = fixes::Request {
+            uses_checkpoints: !arguments.no_checkpoints,
+            ..fixes::Request::new(&case.plan, job.timeout)
+        };
+        fixes::complete(std::slice::from_mut(worker), request, &mut report);
         result.explanation.clone_from(&report.explanation);
     }
     result.remark = crate::report::story::outcome(&report.outcome.record).describe_flows();

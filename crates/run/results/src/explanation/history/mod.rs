@@ -85,15 +85,14 @@ impl Explanation {
         }
     }
 
-    /// Sets the steps of the violation that the event `report` reports. Without one, sets those of the run's longest wait, if that is
-    /// the harm.
+    /// Sets the steps of the violation that the event `report` reports. Without one, sets those of the wait, if that is the harm.
     pub fn add_steps(&mut self, run: Observed<'_>, report: Option<&Event>) {
         let violation = report.and_then(record_of);
-        let wait = longest_wait(run.story, violation.as_ref().map_or("", subject_of));
-        let is_harm = |wait: &&Wait| self.total.is_none() && self.count == Some(wait.seconds);
+        let wait = self.wait.as_ref().or_else(|| longest_wait(run.story, violation.as_ref().map_or("", subject_of)));
+        let is_harm = self.wait.is_some();
         let Some((report, violation)) = report.zip(violation.as_ref()) else {
-            self.steps = wait.filter(is_harm).map_or_else(Vec::new, |wait| limit(waits::steps(run, wait, None)));
-            return;
+            self.steps = self.wait.as_ref().map_or_else(Vec::new, |wait| limit(waits::steps(run, wait, None)));
+            return self.add_fault_steps();
         };
         let evidence = Evidence::of(run.events, report);
         let mut steps = Vec::new();
@@ -102,10 +101,10 @@ impl Explanation {
         }
         let measures_time = matches!(violation.oracle.as_str(), "never" | "eventually" | "liveness");
         let is_under_way = |wait: &&Wait| (wait.at..waits::end_of(wait)).contains(&report.at);
-        if let Some(wait) = wait.filter(|wait| measures_time && (is_harm(wait) || is_under_way(wait))) {
+        if let Some(wait) = wait.filter(|wait| measures_time && (is_harm || is_under_way(wait))) {
             steps = waits::steps(run, wait, evidence.subject.partition());
             // A condition on the cluster's state is broken by a change, and not by the wait.
-            if let Some(cause) = evidence.cause.filter(|cause| !is_harm(&wait) && changes::changes_roles(cause)) {
+            if let Some(cause) = evidence.cause.filter(|cause| !is_harm && changes::changes_roles(cause)) {
                 steps.retain(|step| step.event != Some(cause.id.0));
                 steps.iter_mut().for_each(|step| step.kind = step.kind.min(StepKind::Unusual));
                 steps.push(observe(run, cause, StepKind::Failed));
@@ -115,6 +114,7 @@ impl Explanation {
             steps = evidence.steps(run, &violation.oracle, measures_time);
         }
         self.steps = limit(steps);
+        self.add_fault_steps();
     }
 }
 
