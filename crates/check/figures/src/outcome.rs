@@ -72,6 +72,7 @@ struct Violation {
     oracle: String,
     expected: bool,
     summary: String,
+    headline: Option<String>,
 }
 
 /// The fates of one topic's records for one reader.
@@ -191,7 +192,7 @@ impl Outcome {
     pub fn describe_flows(&self) -> Option<String> {
         let violations = self.violations.iter().filter(|it| is_flow(&it.oracle));
         if let Some(first) = violations.clone().min_by_key(|it| it.expected) {
-            let result = first.summary.split(". ").next().unwrap_or_default();
+            let result = ::outcome::headline_of(first.headline.as_deref(), &first.summary);
             let expected = if first.expected { ", as the scenario expects" } else { "" };
             let more = violations.count() as u64 - 1;
             let more = if more > 0 { format!(" (and {})", counted(more, "more violation")) } else { String::new() };

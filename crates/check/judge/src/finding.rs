@@ -16,8 +16,10 @@ pub struct Finding {
     /// The oracle, the kind of evidence and the protocol step, such as `lost-write/acked-all/after-election`.
     /// Violations caused by the same bug have the same signature.
     pub signature: String,
-    /// One sentence that names the records, replicas and offsets involved. No check depends on its wording.
+    /// Names the records, replicas and offsets involved. No check depends on its wording.
     pub summary: String,
+    /// The start of the summary, if [`Finding::add_detail`] has added to it.
+    pub headline: Option<String>,
     /// The event that caused the violation.
     pub event: EventId,
     /// The time of that event, in nanoseconds.
@@ -39,6 +41,7 @@ impl Finding {
             oracle,
             signature,
             summary,
+            headline: None,
             event,
             at,
             evidence: Vec::new(),
@@ -46,6 +49,18 @@ impl Finding {
             participant: None,
             count: 1,
         }
+    }
+
+    /// Adds sentences to the summary, and leaves them out of the headline.
+    pub fn add_detail(&mut self, detail: &str) {
+        self.headline.get_or_insert_with(|| self.summary.clone());
+        self.summary += &format!(". {detail}");
+    }
+
+    /// As [`Finding::add_detail`], for a finding under construction.
+    pub fn with_detail(mut self, detail: &str) -> Finding {
+        self.add_detail(detail);
+        self
     }
 }
 
@@ -346,7 +361,13 @@ impl Findings<'_> {
             (None, None) => Subject::Run,
         };
         let ViolationDraft { summary, event, at, evidence, participant, count, .. } = draft;
-        self.out.push(Finding { oracle: slug, signature, summary, event, at, evidence, subject, participant, count });
+        self.out.push(Finding {
+            evidence,
+            subject,
+            participant,
+            count,
+            ..Finding::new(slug, signature, summary, event, at)
+        });
     }
 }
 

@@ -10,6 +10,7 @@ mod measures;
 pub mod remedies;
 mod run;
 mod services;
+mod stored;
 mod warning;
 
 pub use self::callers::CallerRecord;
@@ -21,4 +22,5 @@ pub use self::run::{
     RunRecord, Verdict, ViolationRecord,
 };
 pub use self::services::{Activity, ServiceRow};
+pub use self::stored::headline_of;
 pub use self::warning::Warning;

@@ -134,8 +134,11 @@ pub struct ViolationRecord {
     /// The number of records that the violation stands for. Older builds did not record it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub count: Option<u64>,
-    /// The violation in one sentence.
+    /// The violation in words.
     pub summary: String,
+    /// The start of a summary that goes on with details. Read it with [`crate::headline_of`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub headline: Option<String>,
     /// The affected partition, as `TOPIC/INDEX`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub partition: Option<String>,

@@ -121,10 +121,10 @@ fn explain_missing_offsets_topic(findings: &mut [Finding], view: &View<'_>) {
     if let Some((finding, setting)) =
         findings.iter_mut().find(|it| plan::Signature(&it.signature).begins_with("flow/unfinished")).zip(setting)
     {
-        finding.summary += &format!(
-            ". No consumer group can work, because the brokers cannot create {} ({setting}); lower that setting in `cluster.config`",
+        finding.add_detail(&format!(
+            "No consumer group can work, because the brokers cannot create {} ({setting}); lower that setting in `cluster.config`",
             plan::OFFSETS_TOPIC
-        );
+        ));
     }
 }
 

@@ -13,8 +13,9 @@ use crate::reference::{Change, Difference};
 /// The number of one input's differences that a sentence lists.
 const MAX_LISTED: usize = 3;
 
-/// Describes the differences at one place. `compared` is the number of all inputs, and `arrival` that of the first that differs.
-pub fn differences(all: &[&Difference], compared: usize, arrival: Stamp) -> String {
+/// Describes the differences at one place by a headline and a detail. `compared` is the number of all inputs, and `arrival` that of
+/// the first that differs.
+pub fn differences(all: &[&Difference], compared: usize, arrival: Stamp) -> (String, String) {
     let first = all[0];
     let place = &first.place;
     let inputs = BTreeSet::from_iter(all.iter().map(|difference| difference.input)).len();
@@ -25,14 +26,14 @@ pub fn differences(all: &[&Difference], compared: usize, arrival: Stamp) -> Stri
         Change::Value { field, .. } | Change::NewIdempotencyKey(field) => Reference::entry_for(place, field),
         Change::Missing(_) | Change::Extra(_) => place.clone(),
     };
-    format!(
-        "{inputs} of {} {} from the undisturbed run in {place}. The first, with {name} {}, arrived at {arrival}; {}. \
-         If that may vary, add \"{entry}\" to `except` of the reference",
-        count(compared, "input"),
-        verb(inputs, "differs", "differ"),
+    let (compared, differ) = (count(compared, "input"), verb(inputs, "differs", "differ"));
+    let headline = format!("{inputs} of {compared} {differ} from the undisturbed run in {place}");
+    let detail = format!(
+        "The first, with {name} {}, arrived at {arrival}; {}. If that may vary, add \"{entry}\" to `except` of the reference",
         quote(id.as_bytes()),
         clauses.join(", and "),
-    )
+    );
+    (headline, detail)
 }
 
 fn noun(difference: &Difference) -> &'static str {

@@ -16,9 +16,11 @@ const MAX_GROUPS: usize = 4;
 
 /// The description of one anomaly's cases.
 pub struct Violation<'a> {
-    /// Sentences without the flow's name.
-    pub text: String,
-    /// The parts of that text.
+    /// The first sentence, without the flow's name.
+    pub headline: String,
+    /// The further sentences.
+    pub detail: String,
+    /// The parts of those sentences.
     pub harm: FlowHarm,
     /// The events that prove the example, in the order of time. The last is the cause.
     pub evidence: Vec<Stamp>,
@@ -41,10 +43,9 @@ pub fn violation<'a>(description: &Description<'a>, cases: &'a [Case<'a>]) -> Vi
         harm.advice = None;
     }
     if let Some((headline, detail)) = aggregate::deviation(description, example, cases.len()) {
-        let text = format!("{headline}. {detail}");
-        harm.headline = headline;
-        harm.detail = detail;
-        return Violation { text, harm, evidence: vec![example.item.stored], example };
+        harm.headline.clone_from(&headline);
+        harm.detail.clone_from(&detail);
+        return Violation { headline, detail, harm, evidence: vec![example.item.stored], example };
     }
     let Detail { text, mut evidence } = match anomaly {
         Anomaly::Duplicate => surplus::duplicate(description, example),
@@ -68,8 +69,9 @@ pub fn violation<'a>(description: &Description<'a>, cases: &'a [Case<'a>]) -> Vi
     evidence.dedup();
     harm.detail = text;
     let advice = harm.advice.as_ref().map(|advice| format!(". {advice}")).unwrap_or_default();
-    let text = format!("{}{}. {}{advice}", harm.headline, list_groups(&groups), harm.detail);
-    Violation { text, harm, evidence, example }
+    let headline = format!("{}{}", harm.headline, list_groups(&groups));
+    let detail = format!("{}{advice}", harm.detail);
+    Violation { headline, detail, harm, evidence, example }
 }
 
 /// The harm without its detail.

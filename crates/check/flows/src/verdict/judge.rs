@@ -161,7 +161,7 @@ fn report_violation(
     let violation = describe::violation(description, cases);
     result.timeline.add_violation(cases);
     if violation.example.anomaly == Anomaly::Waiting {
-        result.add_vacuity(violation.text);
+        result.add_vacuity(format!("{}. {}", violation.headline, violation.detail));
         return;
     }
     let signature = signature(description.flow, violation.example.anomaly);
@@ -215,15 +215,11 @@ fn add_cause_of_aggregate(result: &mut FlowResult, violation: &Violation<'_>, fl
 fn finding(flow: &Flow, violation: &Violation<'_>) -> Finding {
     let cause = *violation.evidence.last().expect("a case has its item");
     let events = violation.evidence.iter().map(|stamp| stamp.event);
+    let headline = format!("{}: {}", flow.name(), violation.headline);
+    let finding = Finding::new(Flow::SLUG, signature(flow, violation.example.anomaly), headline, cause.event, cause.at);
     Finding {
-        oracle: Flow::SLUG,
-        signature: signature(flow, violation.example.anomaly),
-        summary: format!("{}: {}", flow.name(), violation.text),
-        event: cause.event,
-        at: cause.at,
         evidence: events.filter(|event| *event != cause.event && *event != EventId::ROOT).collect(),
         subject: trace::Subject::Flow(trace::Name::new(&flow.name())),
-        participant: None,
-        count: 1,
+        ..finding.with_detail(&violation.detail)
     }
 }

@@ -40,8 +40,8 @@ pub fn judge(compared: &Compared, run: &Effects, with_case: &BTreeSet<usize>, al
             continue;
         }
         let arrival = run.arrivals[differences[0].input];
-        let summary = describe::differences(&differences, inputs, arrival);
-        let finding = Finding::new(Flow::SLUG, signature, summary, arrival.event, arrival.at);
+        let (headline, detail) = describe::differences(&differences, inputs, arrival);
+        let finding = Finding::new(Flow::SLUG, signature, headline, arrival.event, arrival.at).with_detail(&detail);
         result.add_violation(Finding { subject: trace::Subject::Flow(trace::Name::new(&result.name)), ..finding });
     }
     result.vacuity = vacuity(compared, with_case);

@@ -201,6 +201,7 @@ fn violations(plan: &Plan, recording: &Recording) -> Vec<ViolationRecord> {
         at_ns: Some(finding.at),
         count: Some(finding.count),
         summary: finding.summary.clone(),
+        headline: finding.headline.clone(),
         partition: finding.subject.partition().map(|partition| partition.to_string()),
         subject: finding.participant.map(|participant| participant.to_string()),
         id: id(finding),

@@ -97,6 +97,7 @@ impl UserServices {
                     oracle: "service",
                     signature: format!("service/{}", check.name),
                     summary: format!("{}: {summary}", check.name),
+                    headline: None,
                     event,
                     at,
                     evidence,

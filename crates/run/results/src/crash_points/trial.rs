@@ -51,6 +51,9 @@ pub enum Load {
 pub struct Violation {
     pub signature: String,
     pub summary: String,
+    /// As [`outcome::ViolationRecord::headline`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    headline: Option<String>,
     /// The number in its run, from 1. `None` if the run has failed without a violation.
     pub number: Option<usize>,
     pub outcome: Outcome,
@@ -85,6 +88,7 @@ impl Violation {
             }
             let outcome = Outcome::of_violation(record, &it.signature);
             let mut plain = Violation::new(service, &it.signature, &it.summary, Some(number), outcome);
+            plain.headline.clone_from(&it.headline);
             let behaviours = record.flows.iter().filter_map(|flow| flow.behaviours.get(&it.signature));
             plain.behaviours = behaviours.flatten().cloned().collect();
             plain.odd_inputs.clone_from(&record.odd_inputs);
@@ -119,6 +123,7 @@ impl Violation {
         Violation {
             signature: signature.into(),
             summary: summary.into(),
+            headline: None,
             number,
             outcome,
             cause,
@@ -171,7 +176,7 @@ impl Violation {
         }
         match (mistake, self.outcome) {
             (Some(mistake), _) => mistake.text.clone(),
-            _ if step.is_empty() => self.summary.split(". ").next().unwrap_or_default().to_owned(),
+            _ if step.is_empty() => outcome::headline_of(self.headline.as_deref(), &self.summary).to_owned(),
             _ if marks.iter().any(|mark| mark.result == Mark::REPEATED) => format!("{service} repeats `{step}`"),
             _ => format!("{service} leaves an input without its `{step}`"),
         }

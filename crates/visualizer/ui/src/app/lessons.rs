@@ -126,9 +126,9 @@ pub fn experiment_plans(model: &Model) -> Result<Vec<(String, String)>, String> 
     for (number, lesson) in LESSONS.iter().enumerate() {
         let now = model.index_at(times[number]);
         let job = match (lesson.experiment)() {
-            Command::Inject(fault) => fork(model, now, &fault.to_toml(model, now)?)?,
+            Command::Inject(fault) => fork(model, now, &fault.to_toml(model, now)?.text)?,
             Command::Try(experiment) => match experiment.to_fault() {
-                Some(fault) => fork(model, now, &fault)?,
+                Some(fault) => fork(model, now, &fault.text)?,
                 None => experiment.rerun(model)?,
             },
             other => unreachable!("{other:?} is no experiment"),

@@ -17,6 +17,9 @@ pub(crate) struct MemberState {
 }
 
 impl MemberState {
+    /// The label of a member that is only busy.
+    pub(crate) const BUSY: &str = "busy";
+
     /// The state after the event `index`, at `time` (ns).
     pub fn of(model: &Model, state: &ClusterState, (index, time): (usize, u64), node: Name) -> MemberState {
         let first = Channel::Partition(Partition::new("", i32::MIN));
@@ -38,7 +41,7 @@ impl MemberState {
         match self {
             MemberState { is_out_of_group: true, is_busy: true, .. } => Some("busy, out of its group"),
             MemberState { is_out_of_group: true, .. } => Some("out of its group"),
-            MemberState { is_busy: true, .. } => Some("busy"),
+            MemberState { is_busy: true, .. } => Some(MemberState::BUSY),
             MemberState { is_rebalancing: true, .. } => Some("rebalancing"),
             _ => None,
         }

@@ -38,7 +38,7 @@ pub use lanes::Lanes;
 pub(crate) use members::MemberState;
 pub use queue::cluster::{CHIP_HEIGHT, Chip, NAME_HEIGHT, chips};
 pub use queue::lanes::{DepthColumn, PeriodLane, QueueLane, QueueLanes, queue_lanes};
-pub use queue::table::{MemberRole, QueueDetails, QueueRow, queue_details, queue_rows};
+pub use queue::table::{MemberRole, QueueDetails, QueueMember, QueueRow, queue_details, queue_rows};
 pub use rabbitmq::cluster::chip_limit;
 pub use range::{RangeSummary, range_summary};
 pub use record::{FateLabel, describe_fates};

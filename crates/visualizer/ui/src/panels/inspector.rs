@@ -171,14 +171,11 @@ fn show_causes(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &m
     // The explanation of a violation says more than the chain of one event.
     let (title, is_open) = if inspection.explanation.is_some() { ("Recorded causes", false) } else { ("Why", true) };
     section(ui, title, &counted(steps.len() as u64, "step"), is_open, |ui| {
-        let mut seen_subjects = std::collections::BTreeSet::new();
+        let mut seen = std::collections::BTreeSet::new();
         let mut repeats = 0;
         for (i, step) in steps.iter().enumerate().skip(1) {
             // One fault may drop many frames. Show only the first.
-            let text_without_details = step.text.split('(').next().unwrap_or_default();
-            let subject =
-                if step.fault { step.index.to_string() } else { format!("{} {text_without_details}", step.node) };
-            if seen_subjects.insert(subject) {
+            if step.fault || seen.insert((step.node, &step.text)) {
                 show_cause(scene, ui, i, step, commands);
             } else {
                 repeats += 1;

@@ -1,10 +1,10 @@
 //! Defines the changes that the rows of records and the lessons offer, each of which forks the run.
 
-use plan::Value;
+use plan::{FaultType, Value};
 use trace::Name;
 
 use super::Job;
-use super::fork::{job_for, plan_of};
+use super::fork::{WrittenFault, job_for, plan_of};
 use crate::model::Model;
 
 /// A change to try.
@@ -22,12 +22,15 @@ pub enum Experiment {
 
 impl Experiment {
     /// The experiment as a fault of a scenario, unless it changes a setting.
-    pub(crate) fn to_fault(self) -> Option<String> {
+    pub(crate) fn to_fault(self) -> Option<WrittenFault> {
         let text = |name: Name| toml::Value::from(name.as_str());
         match self {
-            Experiment::AddConsumer(name) => Some(format!("kind = \"add-member\"\nconsumer = {}\n", text(name))),
+            Experiment::AddConsumer(name) => {
+                Some(WrittenFault::new(FaultType::AddMember, &format!("consumer = {}\n", text(name))))
+            }
             Experiment::AddPartition(topic, count) => {
-                Some(format!("kind = \"add-partitions\"\ntopic = {}\npartitions = {count}\n", text(topic)))
+                let keys = format!("topic = {}\npartitions = {count}\n", text(topic));
+                Some(WrittenFault::new(FaultType::AddPartitions, &keys))
             }
             Experiment::Acks(..) | Experiment::Persistent(..) => None,
         }

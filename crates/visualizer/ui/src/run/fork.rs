@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use plan::{Diagnostic, Fault, Plan};
+use plan::{Diagnostic, Fault, FaultType, Plan};
 use trace::{Name, Phase};
 
 use super::Job;
@@ -30,12 +30,25 @@ pub enum QuickFault {
     Cut(Name, Name),
 }
 
+/// A fault as in a scenario, without its id and its time.
+pub(crate) struct WrittenFault {
+    pub kind: FaultType,
+    pub text: String,
+}
+
+impl WrittenFault {
+    /// `keys` are the lines after that of the kind.
+    pub(super) fn new(kind: FaultType, keys: &str) -> WrittenFault {
+        WrittenFault { kind, text: format!("kind = \"{}\"\n{keys}", kind.name()) }
+    }
+}
+
 impl QuickFault {
     /// Writes the fault as in a scenario, for a fork at the event `now`.
     ///
     /// # Errors
     /// If no fork is possible at that time, or the fault would hit nothing.
-    pub(crate) fn to_toml(self, model: &Model, now: usize) -> Result<String, String> {
+    pub(crate) fn to_toml(self, model: &Model, now: usize) -> Result<WrittenFault, String> {
         let (plan, at) = (plan_of(model)?, fork_time(model, now)?);
         let (QuickFault::Crash(node) | QuickFault::Pause(node) | QuickFault::Isolate(node) | QuickFault::Cut(node, _)) =
             self;
@@ -46,21 +59,22 @@ impl QuickFault {
         let state = model.state_at(model.index_at(at));
         let (is_up, is_paused) = state.nodes.get(&node).map_or((false, false), |node| (node.up, node.paused));
         let time = format_time(at);
-        Ok(match self {
+        let (kind, keys) = match self {
             QuickFault::Crash(_) | QuickFault::Pause(_) if !is_up => {
                 return Err(format!("{node} is not running at {time}. Choose another node or another time."));
             }
             QuickFault::Pause(_) if is_paused => return Err(format!("{node} is already paused at {time}.")),
             QuickFault::Crash(_) if is_client(plan, node.as_str()) => {
-                format!("kind = \"kill-client\"\nnode = \"{node}\"\ndown = \"{CLIENT_OUTAGE}\"\n")
+                (FaultType::KillClient, format!("node = \"{node}\"\ndown = \"{CLIENT_OUTAGE}\"\n"))
             }
-            QuickFault::Crash(_) => format!("kind = \"crash\"\nnode = \"{node}\"\ndown = \"{OUTAGE}\"\n"),
-            QuickFault::Pause(_) => format!("kind = \"pause\"\nnode = \"{node}\"\nfor = \"{OUTAGE}\"\n"),
-            QuickFault::Isolate(_) => format!("kind = \"isolate\"\nnode = \"{node}\"\nfor = \"{OUTAGE}\"\n"),
+            QuickFault::Crash(_) => (FaultType::Crash, format!("node = \"{node}\"\ndown = \"{OUTAGE}\"\n")),
+            QuickFault::Pause(_) => (FaultType::Pause, format!("node = \"{node}\"\nfor = \"{OUTAGE}\"\n")),
+            QuickFault::Isolate(_) => (FaultType::Isolate, format!("node = \"{node}\"\nfor = \"{OUTAGE}\"\n")),
             QuickFault::Cut(..) => {
-                format!("kind = \"partition\"\nfrom = \"{node}\"\nto = \"{other}\"\nfor = \"{OUTAGE}\"\n")
+                (FaultType::Partition, format!("from = \"{node}\"\nto = \"{other}\"\nfor = \"{OUTAGE}\"\n"))
             }
-        })
+        };
+        Ok(WrittenFault::new(kind, &keys))
     }
 }
 
@@ -183,7 +197,7 @@ mod tests {
 
     fn inject(model: &Model, seconds: u64, fault: QuickFault) -> Result<Plan, String> {
         let now = model.index_at(seconds * SECOND);
-        let job = fork(model, now, &fault.to_toml(model, now)?)?;
+        let job = fork(model, now, &fault.to_toml(model, now)?.text)?;
         Ok(scenario::parse_plan("plan", &job.input.unwrap()).unwrap())
     }
 

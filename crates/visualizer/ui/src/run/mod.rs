@@ -13,6 +13,7 @@ mod template;
 pub(crate) use self::template::offered_faults;
 pub use experiment::Experiment;
 pub(crate) use folder::{RUNS_DIR, writable_runs_dir};
+pub(crate) use fork::WrittenFault;
 pub use fork::{QuickFault, fork};
 pub(crate) use fork::{added_faults, fork_time, is_added_by_fork};
 pub use job::{FinishedRun, Job, RunOptions, variants};

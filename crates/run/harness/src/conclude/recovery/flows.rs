@@ -80,12 +80,13 @@ fn check_fresh_input(context: &FinalContext<'_>, flow: &Flow, timeline: &Timelin
     }
     let (healing, rest) = (seconds(healed), seconds(context.end.at.saturating_sub(healed)));
     if let Some((first, _)) = fresh.first() {
-        let summary = format!(
-            "{}: no input that arrived after the healing at {healing} has an output {rest} later. The first of {} arrived at {first}",
-            flow.name(),
-            fresh.len()
-        );
-        return Some(context.not_recovered(Flow::SLUG, forbidden(context, flow, "stalled")?, summary, *first));
+        let headline =
+            format!("{}: no input that arrived after the healing at {healing} has an output {rest} later", flow.name());
+        let mut problem = context.not_recovered(Flow::SLUG, forbidden(context, flow, "stalled")?, headline, *first);
+        if let Problem::Violation(finding) = &mut problem {
+            finding.add_detail(&format!("The first of {} arrived at {first}", fresh.len()));
+        }
+        return Some(problem);
     }
     let signature = forbidden(context, flow, "idle")?;
     Some(Problem::Vacuity(match times.map(|(stamp, _)| stamp).max() {
@@ -111,12 +112,9 @@ fn check_delays(context: &FinalContext<'_>, flow: &Flow, timeline: &Timeline) ->
         return passed.clone().any(|it| it.delay().is_none()).then(|| Problem::Vacuity(reason.into()));
     };
     let (input, output) = (slowest.input?, slowest.output?);
-    let summary = format!(
-        "{}: {} of {} inputs had no output within {within}. The slowest arrived at {input}, and got its output at {output}",
-        flow.name(),
-        late.count(),
-        passed.count()
-    );
-    let violation = finding(Flow::SLUG, signature, summary, output);
+    let headline =
+        format!("{}: {} of {} inputs had no output within {within}", flow.name(), late.count(), passed.count());
+    let detail = format!("The slowest arrived at {input}, and got its output at {output}");
+    let violation = finding(Flow::SLUG, signature, headline, output).with_detail(&detail);
     Some(Problem::Violation(Finding { evidence: vec![input.event], ..violation }))
 }

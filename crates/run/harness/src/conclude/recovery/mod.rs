@@ -99,7 +99,7 @@ pub(crate) fn add_standstill(plan: &Plan, results: &[FlowResult], findings: &mut
     let standstill =
         results.iter().find_map(|flow| flow.standstill.as_ref()).filter(|_| plan.lasting_programs().len() == 1);
     if let Some((finding, text)) = findings.first_mut().filter(is_stuck).zip(standstill) {
-        finding.summary = format!("{}. {text}", finding.summary);
+        finding.add_detail(text);
     }
 }
 
@@ -110,7 +110,7 @@ pub(crate) fn add_forgotten_consumer(plan: &Plan, findings: &mut [Finding]) {
         findings.iter().find(|it| it.signature == "liveness/consumer-forgotten" && plan.lasting_programs().len() == 1);
     let cause = cause.map(|it| it.summary.clone());
     if let Some((finding, cause)) = findings.iter_mut().find(|it| ::flows::is_unfinished(it)).zip(cause) {
-        finding.summary = format!("{}. Queue {cause}", finding.summary);
+        finding.add_detail(&format!("Queue {cause}"));
     }
 }
 

@@ -33,14 +33,14 @@ pub fn find_stall(served: &ServedReaders, plan: &Plan, flow: &Flow, timeline: &T
             }
             let (fault, times) = stall(periods)?;
             let others = if is_worker { "" } else { ", or another service of the flow," };
-            let summary = format!(
-                "{service}{others} finished no input of {from} from {} to {}. A broker was down, but the others had taken over and could \
-                 serve it. If that delay is acceptable, set `within` in the flow {}",
-                seconds(times.start),
-                seconds(times.end),
+            let (start, end) = (seconds(times.start), seconds(times.end));
+            let headline = format!("{service}{others} finished no input of {from} from {start} to {end}");
+            let detail = format!(
+                "A broker was down, but the others had taken over and could serve it. If that delay is acceptable, set `within` in \
+                 the flow {}",
                 flow.name()
             );
-            Some(finding(Program::SLUG, signature, summary, Stamp { event: fault, at: times.end }))
+            Some(finding(Program::SLUG, signature, headline, Stamp { event: fault, at: times.end }).with_detail(&detail))
         })
 }
 

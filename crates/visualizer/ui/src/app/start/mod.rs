@@ -11,7 +11,7 @@ use crate::app::{App, lessons};
 use crate::layout::format_time;
 use crate::model::{At, Model};
 use crate::panels::start::OpenVariant;
-use crate::run::{Experiment, Job, QuickFault, Scenarios, fork, fork_time, writable_runs_dir};
+use crate::run::{Experiment, Job, QuickFault, Scenarios, WrittenFault, fork, fork_time, writable_runs_dir};
 
 /// The time before an added fault from which a fork plays, in ns.
 const LEAD_IN: u64 = 2_000_000_000;
@@ -85,19 +85,19 @@ impl App {
     /// Reruns the plan with a change.
     pub(super) fn try_experiment(&mut self, experiment: Experiment) {
         self.fork_with(|model, now| match experiment.to_fault() {
-            Some(text) => with_fault(model, now, text),
-            None => Ok((experiment.rerun(model)?, String::new())),
+            Some(fault) => with_fault(model, now, fault),
+            None => Ok((experiment.rerun(model)?, None)),
         });
     }
 
-    /// Starts the job that `build` returns with the text of its fault.
-    fn fork_with(&mut self, build: impl FnOnce(&Model, usize) -> Result<(Job, String), String>) {
+    /// Starts the job that `build` returns with its fault, if it adds one.
+    fn fork_with(&mut self, build: impl FnOnce(&Model, usize) -> Result<(Job, Option<WrittenFault>), String>) {
         let second = self.beside.as_mut().and_then(|it| std::mem::take(&mut it.is_fault_target).then_some(&it.session));
         let is_second = second.is_some();
         let Some(session) = second.or(self.session.as_ref()) else { return };
         let (model, now) = (&session.model, session.view.focus.event);
         let has_programs = model.plan().is_some_and(plan::Plan::has_processes);
-        let (job, text) = match build(model, now) {
+        let (job, fault) = match build(model, now) {
             Ok(forked) => forked,
             Err(problem) => return self.fail(problem),
         };
@@ -111,7 +111,7 @@ impl App {
             return self.start_run(job);
         }
         // The dialog names the programs before they start.
-        let kind = text.split('"').nth(1).and_then(plan::fault_form).map_or("", |form| form.name);
+        let (kind, text) = fault.map(|fault| (fault.kind.name(), fault.text)).unwrap_or_default();
         self.session.iter_mut().for_each(|session| session.view.playing = false);
         self.dialogs().fork = Some(ForkDialog { kind, text, problem: None });
     }
@@ -160,6 +160,6 @@ impl App {
     }
 }
 
-fn with_fault(model: &Model, now: usize, text: String) -> Result<(Job, String), String> {
-    Ok((fork(model, now, &text)?, text))
+fn with_fault(model: &Model, now: usize, fault: WrittenFault) -> Result<(Job, Option<WrittenFault>), String> {
+    Ok((fork(model, now, &fault.text)?, Some(fault)))
 }

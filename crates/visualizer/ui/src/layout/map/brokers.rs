@@ -102,7 +102,7 @@ impl Builder<'_> {
         if text_width(&chip.role_text, SMALL) + SPACE + text_width(&chip.figure, SMALL) <= line.width() {
             line.whole(&chip.figure, SMALL, Align::Right, figure_tone);
         }
-        line.phrase(&role, SMALL, Align::Left, role_tone);
+        line.whole_or(&role, &chip.role_text, SMALL, Align::Left, role_tone);
 
         let name = format!("{} on {broker}", chip.name);
         let figure = if chip.figure.is_empty() { String::new() } else { format!(", {}", chip.figure) };

@@ -51,7 +51,7 @@ fn activity(kind: Option<&PartKind>, column: Column, rate: f32) -> String {
         format!("{} {noun}{plural}/s", rate_number(rate))
     };
     match kind {
-        Some(PartKind::Server(status)) => status.clone(),
+        Some(PartKind::Server { preset, readiness }) => format!("{preset}, {readiness}"),
         Some(PartKind::Service) if rate < 0.05 => "no requests".to_owned(),
         _ if rate < 0.05 => "no traffic".to_owned(),
         Some(PartKind::Caller | PartKind::HttpStub) => with_noun("request"),
@@ -177,8 +177,8 @@ impl<'a> Builder<'a> {
         let mut line = self.line(rect.inset(7.0, 4.0).band(middle + 1.0, 15.0));
         match (&trouble, &wait) {
             (Some((text, tone)), _) if status != Status::Up || wait.is_none() => {
-                line.whole(&group.with_duration(text), SMALL, Align::Left, *tone)
-                    || line.phrase(text, SMALL, Align::Left, *tone)
+                let brief = if let [only] = group.members { only.brief_trouble } else { None };
+                line.whole_or(&group.with_duration(text), brief.unwrap_or(text), SMALL, Align::Left, *tone)
             }
             (_, Some((text, time))) => {
                 let choices = |time: &str| {
@@ -186,9 +186,14 @@ impl<'a> Builder<'a> {
                 };
                 // The widest time decides, so that the wording stays while the time grows.
                 let index = choices("00.0 s").iter().position(|text| text_width(text, SMALL) <= line.width());
-                line.phrase(&choices(time)[index.unwrap_or(3)], SMALL, Align::Left, Tone::Waiting)
+                let (choices, index) = (choices(time), index.unwrap_or(3));
+                // A time that is wider than expected is left out of the longest wording.
+                line.whole_or(&choices[index], &choices[index.max(1)], SMALL, Align::Left, Tone::Waiting)
             }
-            _ => line.phrase(&activity, SMALL, Align::Left, Tone::Muted),
+            _ => {
+                let brief = if let Some(PartKind::Server { preset, .. }) = kind { preset } else { &activity };
+                line.whole_or(&activity, brief, SMALL, Align::Left, Tone::Muted)
+            }
         };
 
         let is_troubled = wait.is_some() || trouble.as_ref().is_some_and(|(_, tone)| *tone != Tone::Muted);

@@ -19,7 +19,7 @@ fn node(name: &str) -> Node {
 
 fn client(service: &str, index: usize) -> Client {
     let node = node(&format!("{service}-{index}"));
-    Client { node, service: Name::new(service), rate: 20.0, backlog: 3, wait: None }
+    Client { node, service: Name::new(service), rate: 20.0, backlog: 3, wait: None, brief_trouble: None }
 }
 
 /// A cluster in which broker-1 took `email/0` over from broker-2 at 10 s.

@@ -135,15 +135,19 @@ impl<'a> Line<'a> {
         elide(text, size, self.width()).is_some_and(|text| self.whole(&text, size, align, tone))
     }
 
-    /// Adds all of `text` if that fits, and else the words before a comma, elided if necessary.
+    /// Adds `text`, elided if enough of it remains.
     pub fn phrase(&mut self, text: &str, size: f32, align: Align, tone: Tone) -> bool {
-        let clause = text.split([',', ';']).next().unwrap_or(text).trim_end();
-        [text, clause].iter().any(|text| self.whole(text, size, align, tone))
-            || (self.width() > MIN_ELIDED_PHRASE && self.elided(clause, size, align, tone))
+        self.whole(text, size, align, tone)
+            || (self.width() > MIN_ELIDED_PHRASE && self.elided(text, size, align, tone))
+    }
+
+    /// Adds all of `text` if that fits, and else `brief` as a [`Self::phrase`].
+    pub fn whole_or(&mut self, text: &str, brief: &str, size: f32, align: Align, tone: Tone) -> bool {
+        self.whole(text, size, align, tone) || self.phrase(brief, size, align, tone)
     }
 
     /// Like [`Self::phrase`] for a text about `node`, with the duration of the node's trouble if that fits too.
     pub fn phrase_about(&mut self, node: &Node, text: &str, size: f32, align: Align, tone: Tone) -> bool {
-        self.whole(&node.with_duration(text), size, align, tone) || self.phrase(text, size, align, tone)
+        self.whole_or(&node.with_duration(text), text, size, align, tone)
     }
 }

@@ -132,11 +132,24 @@ pub fn members(state: &ClusterState, queue: &QueueState) -> Vec<(Name, MemberRol
     nodes.into_iter().filter(|_| !queue.deleted).map(|node| (node, role(node))).collect()
 }
 
+/// A broker that holds a queue.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct QueueMember {
+    /// The broker.
+    pub node: Name,
+    /// Its role, in the words of its kind of cluster.
+    pub role: &'static str,
+    /// Whether the role already says that its process is down.
+    pub is_shown_down: bool,
+    /// In a Raft group, its term and index.
+    pub progress: Option<String>,
+}
+
 /// The details of one queue at an instant.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct QueueDetails {
-    /// Each broker that holds the queue, with its role, and in a Raft group its term and index.
-    pub members: Vec<(Name, &'static str, Option<String>)>,
+    /// The brokers that hold the queue.
+    pub members: Vec<QueueMember>,
     /// Each subscription's client, with its broker and its unacknowledged messages.
     pub consumers: Vec<(Name, String)>,
     /// The id and state of the messages that changed last, the latest first.
@@ -147,9 +160,13 @@ pub struct QueueDetails {
 pub fn queue_details(model: &Model, state: &ClusterState, index: usize, name: Name) -> QueueDetails {
     let Some(queue) = state.queueing.queues.get(&name) else { return QueueDetails::default() };
     let group = state.queueing.raft.get(&queue.index).filter(|group| group.name == name);
-    let member = |(node, role): (Name, MemberRole)| match group.and_then(|group| group.members.get(&node)) {
-        Some(it) => (node, role.label(), Some(format!("term {}, applied {}", it.term, grouped(it.applied)))),
-        None => (node, state.broker_role(node).unwrap_or(role.label()), None),
+    let member = |(node, role): (Name, MemberRole)| {
+        let is_shown_down = role == MemberRole::Down && state.nodes.get(&node).is_some_and(|process| !process.up);
+        let (role, progress) = match group.and_then(|group| group.members.get(&node)) {
+            Some(it) => (role.label(), Some(format!("term {}, applied {}", it.term, grouped(it.applied)))),
+            None => (state.broker_role(node).unwrap_or(role.label()), None),
+        };
+        QueueMember { node, role, is_shown_down, progress }
     };
     let consumers = queue.consumers.iter().map(|(id, consumer)| {
         let held = queue.copy().map_or(0, |copy| copy.unacked.values().filter(|holder| *holder == id).count());

@@ -5,7 +5,7 @@ use trace::Name;
 
 use crate::app::command::Command;
 use crate::app::layouts::Preset;
-use crate::layout::{QueueRow, Thing, grouped, queue_details, queue_rows};
+use crate::layout::{QueueMember, QueueRow, Thing, grouped, queue_details, queue_rows};
 use crate::model::Severity;
 use crate::model::wording::node::condition;
 use crate::panels::outline::{first_that_fits, matches_filter, node_line, section};
@@ -109,18 +109,19 @@ fn show_details(scene: &Scene, ui: &mut Ui, row: &QueueRow, commands: &mut Vec<C
     if !details.members.is_empty() {
         caption(ui, scene.model.terms().members);
     }
-    for (node, role, progress) in &details.members {
-        match progress {
+    for QueueMember { node, role, is_shown_down, progress } in &details.members {
+        let text = match progress {
             // The term and the index change too often to be watched in the compact form.
-            Some(progress) if !is_compact => show_node(scene, ui, *node, &format!("{role}, {progress}"), commands),
-            _ => show_node(scene, ui, *node, role, commands),
-        }
+            Some(progress) if !is_compact => format!("{role}, {progress}"),
+            _ => (*role).to_owned(),
+        };
+        show_node(scene, ui, *node, &text, *is_shown_down, commands);
     }
     if !details.consumers.is_empty() {
         caption(ui, "consumers");
     }
     for (node, text) in &details.consumers {
-        show_node(scene, ui, *node, text, commands);
+        show_node(scene, ui, *node, text, false, commands);
     }
     if let Some(problem) = &row.problem {
         ui.add(egui::Label::new(RichText::new(format!("\u{25b2} {problem}")).color(scene.tokens.waiting)).wrap());
@@ -140,9 +141,10 @@ fn show_details(scene: &Scene, ui: &mut Ui, row: &QueueRow, commands: &mut Vec<C
     }
 }
 
-fn show_node(scene: &Scene, ui: &mut Ui, node: Name, text: &str, commands: &mut Vec<Command>) {
+/// Shows `text`, followed by the node's problem unless `has_problem` says that the text names it.
+fn show_node(scene: &Scene, ui: &mut Ui, node: Name, text: &str, has_problem: bool, commands: &mut Vec<Command>) {
     let (problem, severity) = condition(&scene.state, node);
-    let is_untold = severity > Severity::Normal && !text.starts_with(&problem);
+    let is_untold = severity > Severity::Normal && !has_problem;
     let text = if is_untold { format!("{text}, {problem}") } else { text.to_owned() };
     let selected = scene.view.focus.thing == Some(Thing::Node(node));
     if node_line(scene, ui, selected, (node, severity), &text, &format!("{node}: {text}")).clicked() {

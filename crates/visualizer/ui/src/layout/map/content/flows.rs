@@ -38,6 +38,7 @@ impl Load {
             rate: if self.read_rate > 0.0 { self.read_rate } else { self.sent_rate },
             backlog: self.backlog,
             wait: awaited.map(|awaited| (format!("waits for {awaited}"), duration)),
+            brief_trouble: None,
         }
     }
 }

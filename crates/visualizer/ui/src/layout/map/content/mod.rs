@@ -78,10 +78,12 @@ pub fn map_content(model: &Model, state: &ClusterState, query: &MapQuery) -> Map
 /// States why a running client makes no progress, in place of the records that it seems to wait for.
 fn with_activity(context: &Context, mut client: Client) -> Client {
     let (model, query, name) = (context.model, context.query, client.node.name);
-    let member = MemberState::of(model, context.state, (query.event, query.time), name).label().map(str::to_owned);
-    let activity = member.or_else(|| Some(model.activity().failing_at(name, query.time)?.describe_failure()));
+    let member = MemberState::of(model, context.state, (query.event, query.time), name);
+    let label = member.label().map(str::to_owned);
+    let activity = label.or_else(|| Some(model.activity().failing_at(name, query.time)?.describe_failure()));
     if activity.is_some() && client.node.status == Status::Up {
         (client.node.trouble, client.wait) = (activity, None);
+        client.brief_trouble = member.is_busy.then_some(MemberState::BUSY);
     }
     client
 }

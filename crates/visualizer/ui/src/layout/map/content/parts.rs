@@ -16,8 +16,11 @@ pub(crate) enum PartKind {
     Publisher,
     /// A `[[service]]` that uses no broker.
     Service,
-    /// A server with its status line, such as `postgres, ready`.
-    Server(String),
+    /// A server with its preset and its readiness, such as `postgres` and `ready`.
+    Server {
+        preset: String,
+        readiness: &'static str,
+    },
     HttpStub,
     MailStub,
 }
@@ -25,7 +28,7 @@ pub(crate) enum PartKind {
 impl PartKind {
     /// Whether the part stands under the caption of the servers and stubs.
     pub fn is_backend(&self) -> bool {
-        matches!(self, PartKind::Server(_) | PartKind::HttpStub | PartKind::MailStub)
+        matches!(self, PartKind::Server { .. } | PartKind::HttpStub | PartKind::MailStub)
     }
 }
 
@@ -49,7 +52,7 @@ pub(crate) fn parts(model: &Model, query: &MapQuery) -> Parts {
         let preset = server.preset.as_ref().map_or("server".to_owned(), ToString::to_string);
         for node in nodes(&server.name) {
             let readiness = traffic.readiness.get(&node).and_then(|it| it.at(query.event)).unwrap_or("starting");
-            parts.insert(node, PartKind::Server(format!("{preset}, {readiness}")));
+            parts.insert(node, PartKind::Server { preset: preset.clone(), readiness });
         }
     }
     for stub in &plan.stubs {

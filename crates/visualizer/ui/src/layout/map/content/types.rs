@@ -149,6 +149,8 @@ pub struct Client {
     pub backlog: u64,
     /// The wait in progress, such as `waits for email/0`, and its length so far in ns.
     pub wait: Option<(String, u64)>,
+    /// A shorter form of the node's trouble for a narrow card, if it has one.
+    pub brief_trouble: Option<&'static str>,
 }
 
 /// An exchange or a topic.
