@@ -33,6 +33,7 @@ fn a_deviation_names_both_values() {
     let result = with_outputs(SUM, Progress::Done(stamp(6)), &[row(r#"{"v":28}"#)]).result();
     let expected = "orders to invoices: 1 of 3 inputs is counted twice. For key `a`, `v` is `28`, but the sum of `amount` over 3 inputs gives `21`";
     assert_eq!(result.findings[0].summary, expected);
+    assert_eq!(result.findings[0].headline.as_deref(), Some("orders to invoices: 1 of 3 inputs is counted twice"));
 }
 
 #[test]

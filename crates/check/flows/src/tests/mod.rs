@@ -113,6 +113,7 @@ fn a_missing_output_is_caused_by_the_kill_after_its_commit() {
     it.run.stops = vec![stop(19), stop(24), stop(40)];
     let finding = it.result().findings.remove(0);
     assert_eq!(finding.signature, "flow/missing/orders/invoices");
+    assert_eq!(finding.headline.as_deref(), Some("orders to invoices: 1 of 2 inputs has no output"));
     assert_eq!(
         finding.summary,
         "orders to invoices: 1 of 2 inputs has no output. The first, with key `b`, reached orders/0 offset 20 at \
