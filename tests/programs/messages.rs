@@ -38,7 +38,7 @@ fn a_crash_loop_quotes_the_exception_above_a_long_stack_trace() {
     for (name, frame) in [("java-trace", r"\tat Main.run"), ("php-trace", "#1 main.php")] {
         let script =
             format!("echo 'Exception: no such table'; for i in $(seq 30); do printf '{frame}\\n'; done; exit 1");
-        run(name, &script, PRODUCER).assert_ends(1, &["Its last lines: \"Exception: no such table\""]);
+        run(name, &script, PRODUCER).assert_ends(1, &["Its last error: \"Exception: no such table\""]);
     }
 }
 

@@ -15,12 +15,15 @@ pub struct Cause {
     /// The known mistake that the steps prove.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mistake: Option<Mistake>,
-    /// The known bug of a client library that the requests match. A cause with one has no mistake.
+    /// The known bug of a client library whose symptom the requests have. It never decides the name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub library_bug: Option<LibraryBug>,
-    /// For a service that has stopped working, its last failed request and the error that it has printed, as sentences.
+    /// For a service that has stopped working, the error that it has printed and its last failed request, as sentences.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub diagnosis: Option<String>,
+    /// The error that a service has printed during the steps of the input, as a sentence.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub printed_error: Option<String>,
     /// The line of the user's project that has the setting behind the mistake, or at which its default applies.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub setting: Option<SettingLine>,
@@ -47,6 +50,39 @@ pub struct LibraryBug {
     /// The address of the public report, if there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub report: Option<String>,
+    /// The service that uses the library.
+    #[serde(default)]
+    pub service: String,
+    /// The workaround as a change of the plan. `None` if it cannot be tried on an unmodified program.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub change: Option<Workaround>,
+    /// The result of the run with that change.
+    #[serde(default)]
+    pub status: BugStatus,
+}
+
+/// A key of a program that stands for a workaround in its code, with its value.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Workaround {
+    /// A setting of librdkafka, as `NAME=VALUE`.
+    Librdkafka(String),
+    /// The name of a step.
+    RestartAfterError(String),
+}
+
+/// The knowledge of whether a library's bug has caused a failure.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum BugStatus {
+    /// The same run lacks the harm with the workaround.
+    Shown,
+    /// The same run has the harm with the workaround too.
+    RuledOut,
+    /// The workaround was not tried, or its run has decided nothing.
+    #[default]
+    #[serde(other)]
+    Possible,
 }
 
 /// The place of a client's setting in the user's files.
@@ -56,6 +92,9 @@ pub struct SettingLine {
     pub line: SourceLine,
     /// Whether the line configures the client without the setting, so that the library's default applies.
     pub is_default: bool,
+    /// Whether the line is the call that gives the client an offset to commit. The program then has the right setting already.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_call: bool,
 }
 
 /// The steps of an input that failed, aligned with those of one that succeeded.
@@ -155,6 +194,9 @@ pub struct Mark {
     /// Whether the service makes other steps of this kind, so that a thread in a call such as `flush` may wait for one of those.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_similar_steps: bool,
+    /// For [`Action::Wait`], the arrival of an input that succeeded. A thread that waits at the same place then is only idle.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub idle_at: Option<trace::EventId>,
     /// `None` until a further run has looked at the program.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub code: Option<Code>,
@@ -228,8 +270,13 @@ impl Cause {
         parts.iter().map(slug).filter(|it| !it.is_empty()).collect::<Vec<_>>().join("/")
     }
 
-    /// Whether a known mistake or a known bug of a library explains the failure.
+    /// Whether the steps prove a known mistake.
     pub fn is_identified(&self) -> bool {
-        self.mistake.is_some() || self.library_bug.is_some()
+        self.mistake.is_some()
+    }
+
+    /// The library's bug, if it has this status.
+    pub fn bug_that_is(&self, status: BugStatus) -> Option<&LibraryBug> {
+        self.library_bug.as_ref().filter(|bug| bug.status == status)
     }
 }

@@ -12,6 +12,7 @@ mod divergence;
 mod explain;
 mod fold;
 mod obstacles;
+pub mod printed;
 mod stalls;
 pub mod story;
 mod table;
@@ -45,4 +46,4 @@ pub use fold::{
 pub use obstacles::Obstacle;
 pub use story::{Chapter, Digest, Line};
 pub use table::{Hints, MixHasher, Table};
-pub use text::{LISTED_WHEN_TRUNCATED, MAX_LISTED, is_error_line, is_unprintable, one_line, printable};
+pub use text::{LISTED_WHEN_TRUNCATED, MAX_LISTED, is_unprintable, one_line, printable};

@@ -57,13 +57,6 @@ pub fn printable(text: &str) -> String {
     printable
 }
 
-/// Whether a line of a program seems to report an error. An indented line is a frame of a stack, or source code.
-pub fn is_error_line(line: &str) -> bool {
-    let lower = line.to_ascii_lowercase();
-    let words = ["error", "exception", "fail", "panic:", "fatal", "cannot", "refused"];
-    !line.starts_with(char::is_whitespace) && words.iter().any(|word| lower.contains(word))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

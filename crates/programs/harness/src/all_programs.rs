@@ -134,6 +134,7 @@ async fn stop_all(run: &RunContext, cause: EventId) {
     run.plan.programs().for_each(|program| listeners::check_start(run, &program.service, cause));
     check_connections(run, &nodes, cause);
     check_growth(run, &nodes, cause);
+    check_library_settings(run, &nodes, cause);
     if !run.state.abort.initialized() {
         run.state.services_stopped.set(true);
         nodes.iter().for_each(|node| node.terminate(run, cause));
@@ -148,6 +149,17 @@ fn check_growth(run: &RunContext, nodes: &[Rc<Node>], cause: EventId) {
     for node in nodes.iter().filter(|node| run.world.is_up(node.name)) {
         if let Some(failure) = Failure::growth(node.name.as_str(), node.growth.get(), limit) {
             node.fail(run, cause, failure);
+        }
+    }
+}
+
+/// Ends the run with an error if a program's key `librdkafka` has had no effect.
+fn check_library_settings(run: &RunContext, nodes: &[Rc<Node>], cause: EventId) {
+    for node in nodes {
+        if let Some(setting) = &node.program.librdkafka
+            && node.created_folder().is_some_and(|folder| !folder.has_library_setting.get())
+        {
+            node.fail(run, cause, Failure::setting_not_applied(node.name.as_str(), setting));
         }
     }
 }

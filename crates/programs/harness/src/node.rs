@@ -192,6 +192,7 @@ impl Node {
         if self.container.is_none() && self.original().is_none() {
             folder.fix_locations(&self.program).map_err(|error| Failure::of_folder(&self.program, &error))?;
         }
+        folder.translate_files(&self.program);
         if let Some(cache) = programs.cache.get() {
             folder.overlay = folder.overlay.with_cache(cache.clone());
         }

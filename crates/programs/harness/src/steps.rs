@@ -209,6 +209,18 @@ impl<'a> ProcessSteps<'a> {
         }
     }
 
+    /// Ends the process after this turn, and starts it again as if it had exited.
+    fn restart(&self) {
+        let (run, host) = (self.run.clone(), self.host.clone());
+        let cause = run.world.last_event();
+        self.run.world.spawn(async move {
+            if run.world.is_up(host.name()) {
+                run.world.kill(host.name(), cause);
+                run.state.report_failure(&host);
+            }
+        });
+    }
+
     /// Records steps that have taken effect.
     pub fn record(&mut self, Found { steps, connection, is_received }: Found) {
         let RunContext { world, plan, state, .. } = self.run;
@@ -217,6 +229,11 @@ impl<'a> ProcessSteps<'a> {
         let timeout_ms = connection.and_then(|(id, _)| self.readers.get(&id)).map_or(0, |it| it.reader.timeout_ms());
         for step in steps {
             self.check_for_loop(&step, at);
+            if step.role == Role::Error
+                && self.node.program.restart_after_error.as_deref() == Some(step.name.request_text())
+            {
+                self.restart();
+            }
             if matches!(step.role, Role::Input | Role::Write | Role::Fact) {
                 all.last_work.set(at);
             }

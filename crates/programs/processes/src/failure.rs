@@ -4,6 +4,7 @@ use std::io;
 use std::path::Path;
 
 use plan::{InputError, Problem};
+use state::printed::PrintedError;
 use tracer::ListeningPort;
 
 use crate::environment::SPIN_VARIABLE;
@@ -181,6 +182,15 @@ impl Failure {
         Some(Failure::Run { problem: "grows", severity: Severity::Violation, message })
     }
 
+    /// The failure for a program that has not got the setting of its key `librdkafka`.
+    pub fn setting_not_applied(node: &str, setting: &str) -> Failure {
+        let message = format!(
+            "{node} has loaded no shared library of librdkafka that accepts `{setting}`. Correct the key `librdkafka`, or \
+             set it in the program"
+        );
+        Failure::Run { problem: "tracer", severity: Severity::Error, message }
+    }
+
     /// The failure for a program that repeats one error without a pause.
     pub fn error_loop(node: &str, error: &str) -> Failure {
         let message = format!(
@@ -272,15 +282,14 @@ fn is_frame(text: &str) -> bool {
     text.is_empty() || text.starts_with(char::is_whitespace) || is_numbered || text == "Stack trace:"
 }
 
-/// Quotes the node's last lines from the time `since` on, without stack frames, as a suffix for a sentence.
+/// Quotes the node's error from the time `since` on, or else its last lines without stack frames, as a suffix for a sentence.
 fn quote_last_lines(log: &ProgramLog, node: &str, since: u64) -> String {
-    let lines: Vec<_> = lines_of(log, node).filter(|line| line.at_ns >= since && !is_frame(&line.text)).collect();
-    let (earlier, last) = lines.split_at(lines.len().saturating_sub(QUOTED_LINES));
-    // Go and Node.js print the error before the stack, and their frames are not all indented.
-    let is_error = |line: &&&OutputLine| state::is_error_line(&line.text);
-    if let Some(line) = earlier.iter().rfind(is_error).filter(|_| !last.iter().any(|line| is_error(&line))) {
-        return format!(". Its last error: \"{}\"", truncate(&line.text, MAX_QUOTED_BYTES));
+    let mut lines: Vec<_> = lines_of(log, node).filter(|line| line.at_ns >= since).collect();
+    if let Some(error) = PrintedError::last_in(lines.iter().map(|line| line.text.as_str())) {
+        return format!(". Its last error: {error}");
     }
+    lines.retain(|line| !is_frame(&line.text));
+    let last = &lines[lines.len().saturating_sub(QUOTED_LINES)..];
     let quoted: Vec<String> =
         last.iter().map(|line| format!("\"{}\"", truncate(&line.text, MAX_QUOTED_BYTES))).collect();
     match quoted.as_slice() {

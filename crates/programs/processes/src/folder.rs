@@ -3,10 +3,11 @@
 // Programs use real files, outside the simulation.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::rc::Rc;
 use std::sync::atomic::{AtomicU16, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -15,6 +16,7 @@ use tracer::{AttributeTable, Overlay};
 
 use crate::base_checkout::BaseCheckout;
 use crate::inputs::Project;
+use crate::librdkafka;
 use crate::locations::Locations;
 use crate::outputs::{ROOT_PREFIX, is_output};
 
@@ -160,6 +162,7 @@ impl Root {
             project: Project::new(&source).into(),
             source,
             locations: Locations::default(),
+            has_library_setting: Rc::default(),
         })
     }
 
@@ -179,7 +182,15 @@ impl Root {
         let (path, mut project) = (overlay.working_directory()?, Project::new(&source));
         fs::create_dir(path.join(TEMPORARY))?;
         program.volumes.values().flatten().for_each(|bound| project.add_part(bound.trim_start_matches("./").into()));
-        Ok(Folder { overlay, path, storage, project: project.into(), source, locations: Locations::default() })
+        Ok(Folder {
+            overlay,
+            path,
+            storage,
+            project: project.into(),
+            source,
+            locations: Locations::default(),
+            has_library_setting: Rc::default(),
+        })
     }
 }
 
@@ -249,6 +260,8 @@ pub struct Folder {
     pub project: RefCell<Project>,
     /// The folders that the program sees at fixed paths.
     pub locations: Locations,
+    /// Whether the program has opened a library that got the setting of its key `librdkafka`.
+    pub has_library_setting: Rc<Cell<bool>>,
 }
 
 impl Folder {
@@ -257,6 +270,20 @@ impl Folder {
         self.locations = Locations::find(&self.source, program, BaseCheckout::of_folder(&self.source)?.as_ref());
         self.locations.apply(&self.overlay);
         Ok(())
+    }
+
+    /// Lets the node's programs read installed files with the fixed paths, and librdkafka with the plan's setting.
+    pub fn translate_files(&self, program: &Program) {
+        let locations = self.locations.clone();
+        let setting = program.librdkafka.clone();
+        let has_setting = self.has_library_setting.clone();
+        self.overlay.translate_files(move |file| {
+            let Some(library) = setting.as_ref().and_then(|setting| librdkafka::with_setting(file, setting)) else {
+                return locations.translate_file(file);
+            };
+            has_setting.set(true);
+            Some(library)
+        });
     }
 
     /// The temporary folder, as the program sees it.

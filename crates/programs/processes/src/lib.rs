@@ -11,6 +11,7 @@ pub mod frames;
 mod growth;
 mod inputs;
 mod installed;
+mod librdkafka;
 pub mod lines;
 mod locations;
 mod log;

@@ -65,11 +65,9 @@ impl Locations {
         self.to_shown.add(folder, shown);
     }
 
-    /// Lets the overlay show the fixed paths in the results of system calls, and in the files that installers have written.
+    /// Lets the overlay show the fixed paths in the results of system calls.
     pub(crate) fn apply(&self, overlay: &Overlay) {
         self.folders.iter().for_each(|(folder, shown)| overlay.show_at(folder, shown));
-        let locations = self.clone();
-        overlay.translate_files(move |file| locations.translate_file(file));
     }
 
     /// A command with fixed paths.
@@ -101,7 +99,7 @@ impl Locations {
     }
 
     /// The content of Python's bytecode or of an installed package's text with fixed paths. `None` if it has no real ones.
-    fn translate_file(&self, file: &Path) -> Option<Vec<u8>> {
+    pub(crate) fn translate_file(&self, file: &Path) -> Option<Vec<u8>> {
         self.to_shown.in_path(file)?;
         let is_bytecode = file.extension().is_some_and(|extension| extension == "pyc");
         let is_generated = is_bytecode || file.ancestors().skip(1).any(has_dependencies);

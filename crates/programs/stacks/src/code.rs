@@ -38,12 +38,25 @@ impl Candidate<'_> {
 impl Project {
     /// The code at a mark. `inspected` is `None` if the further run did not reach it.
     pub fn code_at(&self, mark: &Mark, inspected: Option<&Inspected>) -> Code {
-        let processes: Vec<&Process> =
-            inspected.iter().flat_map(|it| &it.nodes).flat_map(|(_, processes)| processes).collect();
-        let threads =
-            processes.iter().flat_map(|process| process.threads.iter().map(|thread| (process.runtime, thread)));
-        let mut candidates: Vec<Candidate> =
-            threads.filter_map(|(runtime, thread)| self.candidate(runtime, thread)).collect();
+        self.code_except(mark, inspected, &[])
+    }
+
+    /// The places at which a service waits in the end, without those at which it also waited while it was `idle` and able to work.
+    pub fn unusual_waits(&self, mark: &Mark, inspected: Option<&Inspected>, idle: Option<&Inspected>) -> Code {
+        let usual: Vec<SourceLine> = self.candidates(&processes_of(idle)).into_iter().flat_map(|it| it.lines).collect();
+        let mut code = self.code_except(mark, inspected, &usual);
+        if code.stacks.is_empty() {
+            code.note = "each thread waits where it also waits while the service works".to_owned();
+        } else if usual.is_empty() {
+            (code.is_guess, code.note) = (true, "the service may wait here while it works too".to_owned());
+        }
+        code
+    }
+
+    fn code_except(&self, mark: &Mark, inspected: Option<&Inspected>, usual: &[SourceLine]) -> Code {
+        let processes = processes_of(inspected);
+        let mut candidates = self.candidates(&processes);
+        candidates.retain(|it| !usual.contains(&it.lines[0]));
         let is_made_directly = candidates.iter().any(|it| it.makes_step(mark.action));
         if mark.action != Action::Wait {
             candidates
@@ -78,6 +91,12 @@ impl Project {
             code.is_guess = !code.stacks.is_empty();
         }
         code
+    }
+
+    fn candidates<'a>(&self, processes: &[&'a Process]) -> Vec<Candidate<'a>> {
+        let threads =
+            processes.iter().flat_map(|process| process.threads.iter().map(|thread| (process.runtime, thread)));
+        threads.filter_map(|(runtime, thread)| self.candidate(runtime, thread)).collect()
     }
 
     fn candidate<'a>(&self, runtime: Runtime, thread: &'a Thread) -> Option<Candidate<'a>> {
@@ -115,6 +134,10 @@ impl Project {
     }
 }
 
+fn processes_of(inspected: Option<&Inspected>) -> Vec<&Process> {
+    inspected.iter().flat_map(|it| &it.nodes).flat_map(|(_, processes)| processes).collect()
+}
+
 /// Whether a line of a stack has the topic or the queue of a step.
 fn names_destination(mark: &Mark, stack: &[SourceLine]) -> bool {
     let step = StepName::parse(&mark.step);
@@ -124,8 +147,27 @@ fn names_destination(mark: &Mark, stack: &[SourceLine]) -> bool {
         .any(|line| line.text.contains(&format!("{destination}\"")) || line.text.contains(&format!("{destination}'")))
 }
 
+/// Gives each step a line of its own if it has one, and makes a guess of one that it has not.
+pub fn separate_shared_lines(marks: &mut [Mark]) {
+    skip_shared_helpers(marks);
+    doubt_shared_lines(marks);
+}
+
+/// Removes the innermost frames that a step shares with another step, if their callers differ. Those are of a function that makes any step.
+fn skip_shared_helpers(marks: &mut [Mark]) {
+    let stack_of = |mark: &Mark| Some((mark.step.clone(), mark.code.as_ref()?.stacks.first()?.clone()));
+    let stacks: Vec<(String, Vec<SourceLine>)> = marks.iter().filter_map(stack_of).collect();
+    for mark in marks {
+        let Some(stack) = mark.code.as_mut().and_then(|code| code.stacks.first_mut()) else { continue };
+        let others = stacks.iter().filter(|(step, _)| *step != mark.step);
+        let shared =
+            others.filter_map(|(_, other)| stack.iter().zip(other).position(|(ours, theirs)| ours != theirs)).max();
+        stack.drain(..shared.unwrap_or(0));
+    }
+}
+
 /// Makes a guess of each line that steps of two kinds share. It is probably the caller of the code that makes them.
-pub fn doubt_shared_lines(marks: &mut [Mark]) {
+fn doubt_shared_lines(marks: &mut [Mark]) {
     let line_of = |mark: &Mark| Some((mark.action, mark.code.as_ref()?.stacks.first()?.first()?.clone()));
     let lines: Vec<(Action, SourceLine)> = marks.iter().filter_map(line_of).collect();
     for mark in marks {

@@ -47,4 +47,9 @@ impl Inspection {
         let moment = if mark.action == Action::Wait { Moment::End } else { Moment::Step(mark.position) };
         Inspection { moment, subject: Subject::Stacks(mark.service.clone()) }
     }
+
+    /// The inspection that finds the places at which the service of a wait is idle. `None` if it has finished no input.
+    pub fn of_idle_service(mark: &Mark) -> Option<Inspection> {
+        Some(Inspection { moment: Moment::Event(mark.idle_at?.0), subject: Subject::Stacks(mark.service.clone()) })
+    }
 }

@@ -3,10 +3,10 @@
 use std::fs;
 use std::path::Path;
 
+use state::printed::PACKAGE_FOLDERS;
+
 use crate::project::read;
 
-/// The folders into which package managers install, wherever they are.
-pub const PACKAGE_FOLDERS: [&str; 3] = ["site-packages", "dist-packages", "node_modules"];
 /// The files of a build tool that writes into `target` beside them.
 const BUILD_FILES: [&str; 3] = ["pom.xml", "Cargo.toml", "build.sbt"];
 /// The files with which Go, Composer and Bundler mark their `vendor`.

@@ -13,7 +13,7 @@ mod settings;
 #[cfg(test)]
 mod tests;
 
-pub use self::code::{doubt_shared_lines, reason_for_no_stacks};
+pub use self::code::{reason_for_no_stacks, separate_shared_lines};
 pub use self::dump::{Frame, Process, Thread};
 pub use self::inspection::{Inspected, Inspection, Moment, Subject};
 pub use self::project::Project;

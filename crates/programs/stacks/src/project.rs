@@ -6,11 +6,12 @@ use std::path::{Path, PathBuf};
 use outcome::causes::SourceLine;
 use plan::secrets::{Masker, hide_secrets};
 use plan::{Plan, Program};
+use state::printed::{PACKAGE_FOLDERS, is_go_library, is_java_library};
 use tracer::{Runtime, WORKING_DIRECTORY};
 use walkdir::{DirEntry, WalkDir};
 
 use crate::Frame;
-use crate::installed::{PACKAGE_FOLDERS, is_foreign_folder, is_installed_by_pip};
+use crate::installed::{is_foreign_folder, is_installed_by_pip};
 
 /// The number of a project's entries that are looked at.
 const MAX_ENTRIES: usize = 50_000;
@@ -20,12 +21,6 @@ const MAX_FILE_BYTES: u64 = 1 << 20;
 const MAX_LINE_CHARS: usize = 160;
 const EXTENSIONS: &str = "py go java kt scala groovy js mjs cjs ts rs rb php cs ex c cc cpp";
 const SETTINGS_EXTENSIONS: &str = "properties yml yaml conf";
-const GO_PACKAGES: &str = "archive bufio bytes cmp compress container context crypto database embed encoding errors expvar fmt go hash html \
-    internal io iter log maps math mime net os path reflect regexp runtime slices sort strconv strings sync syscall text time unique vendor";
-const JAVA_LIBRARIES: &str = "java. javax. jakarta. jdk. sun. com.sun. kotlin. kotlinx. scala. akka. reactor. okhttp3. okio. feign. \
-    org.springframework. org.apache. org.hibernate. org.postgresql. org.eclipse. org.jboss. org.xnio. org.aspectj. com.rabbitmq. com.mysql. \
-    com.mongodb. com.zaxxer. com.google. com.fasterxml. ch.qos. io.netty. io.lettuce. io.micrometer. io.quarkus. io.vertx. io.grpc. \
-    io.undertow. io.micronaut. io.smallrye. redis.clients.";
 
 /// The source files of one service.
 pub struct Project {
@@ -74,16 +69,15 @@ impl Project {
         let has_folder = |names: &[&str]| file.split('/').any(|folder| names.contains(&folder));
         let is_library = match runtime {
             Runtime::Java if self.has_classes() => self.find(frame).is_none(),
-            Runtime::Java => JAVA_LIBRARIES.split(' ').any(|package| function.starts_with(package)),
-            Runtime::Go => {
-                let package = function.split(['/', '.']).next();
-                file.contains("@v") || has_folder(&["vendor"]) || GO_PACKAGES.split(' ').any(|it| Some(it) == package)
-            }
+            Runtime::Java => is_java_library(function),
+            Runtime::Go => is_go_library(function, file),
             _ => {
                 let is_standard = ["/lib/python", "/lib64/python"].iter().any(|folder| file.contains(folder));
                 let is_installed =
                     is_standard || has_folder(&PACKAGE_FOLDERS) || is_installed_by_pip(&self.locate(file));
-                file.starts_with("node:") || (is_installed && self.source_of_installed(frame).is_none())
+                // pip writes such a script for each command of a package.
+                let is_launcher = has_folder(&["bin"]) && frame.text.starts_with("sys.exit(") && !file.ends_with(".py");
+                file.starts_with("node:") || is_launcher || (is_installed && self.source_of_installed(frame).is_none())
             }
         };
         // Such a name stands for generated code.

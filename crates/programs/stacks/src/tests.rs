@@ -174,3 +174,65 @@ fn the_line_of_a_setting_is_shown_only_if_it_is_the_only_one() {
     assert_eq!(setting_line("connection.subscribe('/queue/orders', 1)\n"), Some((1, true)));
     assert_eq!(setting_line(&consume.repeat(2)), None);
 }
+
+/// The text of the line behind an early commit by the client's timer, whether the default applies there, and whether it is a call.
+fn line_of_early_commit(files: &[(&str, &str)]) -> Option<(String, bool, bool)> {
+    let folder = folder_with(files);
+    let mistake = serde_json::json!({ "slug": "acknowledging-first", "text": "", "remedy": "" });
+    let commit = Mark {
+        action: Action::Acknowledge,
+        step: "OffsetCommit".into(),
+        code: Some(Code::default()),
+        ..Mark::default()
+    };
+    let cause = Cause { mistake: serde_json::from_value(mistake).unwrap(), marks: vec![commit], ..Cause::default() };
+    let setting = Project::new(folder.path().into(), false, Default::default()).setting_of(&cause)?;
+    Some((setting.line.text, setting.is_default, setting.is_call))
+}
+
+#[test]
+fn a_setting_is_missing_only_if_the_program_does_not_name_it() {
+    let (group, store) = ("settings = {'group.id': 'g'}", "consumer.store_offsets(order)");
+    let line = |setting: &str| line_of_early_commit(&[("app.py", &format!("{group}\n{setting}\n{store}\n"))]);
+    assert_eq!(line(""), Some((group.into(), true, false)));
+    assert_eq!(line("{'enable.auto.offset.store': False}"), Some((store.into(), false, true)));
+    let computed = "{'enable.auto.offset.store': not FIXED}";
+    assert_eq!(line(computed), Some((computed.into(), false, false)));
+    assert_eq!(line("{'enable.auto.commit': False}"), None);
+    let other_service = format!("{group}\n{{'enable.auto.offset.store': False}}\n{store}");
+    assert_eq!(line_of_early_commit(&[("app.py", group), ("other.py", &other_service)]), None);
+}
+
+#[test]
+fn a_thread_that_waits_where_it_did_while_the_service_worked_is_left_out() {
+    let inspected = |threads: &[&str]| {
+        let dump: String = threads.iter().map(|frame| python(false, &[frame]) + "\n").collect();
+        Inspected { nodes: vec![("a-0".into(), vec![Process::parse(Runtime::Python, &dump)])], ..Inspected::default() }
+    };
+    let (server, poll, lock) = ("main a.py web.run_app(app)", "work a.py consumer.poll(1)", "work a.py lock.acquire()");
+    let folder = folder_with(&[]);
+    let project = Project::new(folder.path().into(), false, Default::default());
+    let idle = inspected(&[server, poll]);
+    let waits = |threads: &[&str], idle| project.unusual_waits(&Mark::of_wait("a"), Some(&inspected(threads)), idle);
+    assert_eq!(texts(&waits(&[server, lock], Some(&idle))), (vec!["lock.acquire()"], false));
+    assert_eq!(texts(&waits(&[server, poll], Some(&idle))), (vec![], false));
+    assert_eq!(texts(&waits(&[server], None)), (vec!["web.run_app(app)"], true));
+}
+
+#[test]
+fn the_launcher_of_a_package_is_not_the_users_code() {
+    let dump = python(false, &["<module> venv/bin/fedora-messaging sys.exit(cli())"]);
+    assert_eq!(texts(&code(Runtime::Python, &dump, (Action::Wait, ""), &[])), (vec![], false));
+}
+
+#[test]
+fn two_steps_that_one_helper_makes_get_the_lines_of_its_callers() {
+    let mark = |step: &str| {
+        let dump = python(true, &["do store.py connection.execute(command)", &format!("handle a.py do('{step}')")]);
+        let code = Some(code(Runtime::Python, &dump, (Action::Statement, step), &[]));
+        Mark { step: step.into(), action: Action::Statement, code, ..Mark::default() }
+    };
+    let mut marks = ["SETNX", "RPUSH"].map(mark);
+    crate::separate_shared_lines(&mut marks);
+    assert_eq!(marks.map(|mark| mark.code.unwrap().stacks[0][0].text.clone()), ["do('SETNX')", "do('RPUSH')"]);
+}

@@ -1,9 +1,10 @@
-//! Completes the explanation of each new finding: its lines of code, or else a setting that fixes it.
+//! Completes the explanation of each new finding: its lines of code, the workaround of a library's bug, or else a setting that fixes it.
 
 use std::path::Path;
 
+use outcome::causes::{BugStatus, Cause};
 use plan::Plan;
-use results::crash_points::{Outcome, Place};
+use results::crash_points::{Member, Outcome, Place};
 use runner::directory::{self, PLAN};
 use runner::error::CliError;
 use runner::files::input;
@@ -28,6 +29,7 @@ impl Search<'_> {
         let new = self.table.findings.iter().filter(|it| it.accepted.is_none() && it.outcome != Outcome::Error);
         let examples: Vec<Place> = new.map(|finding| finding.places[0]).collect();
         self.add_code(pool, &examples);
+        self.try_workarounds(pool, &examples);
         self.try_settings(pool, &examples);
         self.table.group();
     }
@@ -54,13 +56,34 @@ impl Search<'_> {
         }
     }
 
+    fn try_workarounds(&mut self, pool: &mut Pool, examples: &[Place]) {
+        let table = &self.table;
+        let timeout = self.runs.options.timeout;
+        let current = &self.runs.plan;
+        let with_bug =
+            |place: &Place| Some((*place, table.member(*place).violation.cause.bug_that_is(BugStatus::Possible)?));
+        let possible: Vec<_> = examples.iter().filter_map(with_bug).collect();
+        let run = |worker: &mut Worker, &(place, bug): &(Place, _)| {
+            let Member { trial, violation, .. } = table.member(place);
+            let failures: Vec<String> = trial.violations.iter().map(|it| it.signature.clone()).collect();
+            let try_on = |plan| fixes::try_workaround(worker, &plan, bug, (&violation.signature, &failures), timeout);
+            Ok::<_, CliError>((place, saved_plan(&trial.directory, current).map(try_on).unwrap_or_default()))
+        };
+        for (place, status) in pool.map(&possible, run, || ()).unwrap_or_default() {
+            if let Some(bug) = &mut self.table.violation_mut(place).cause.library_bug {
+                bug.status = status;
+            }
+        }
+    }
+
     /// Tries the settings of the scenario for the findings that the steps of the programs do not explain.
     fn try_settings(&mut self, pool: &mut Pool, examples: &[Place]) {
         let table = &self.table;
         let timeout = self.runs.options.timeout;
         let current = &self.runs.plan;
+        let is_explained = |cause: &Cause| cause.is_identified() || cause.bug_that_is(BugStatus::Shown).is_some();
         let unexplained: Vec<Place> =
-            examples.iter().copied().filter(|place| !table.member(*place).violation.cause.is_identified()).collect();
+            examples.iter().copied().filter(|place| !is_explained(&table.member(*place).violation.cause)).collect();
         let run = |worker: &mut Worker, place: &Place| {
             let directory = &table.member(*place).trial.directory;
             let stored = saved_plan(directory, current).zip(directory::read_record(directory).ok().flatten());

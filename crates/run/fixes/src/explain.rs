@@ -15,6 +15,7 @@ use crate::code::add_code;
 use crate::experiments::{Experiments, RunOptions};
 use crate::inputs::find_inputs;
 use crate::wait::Baseline;
+use crate::workaround::{failures_of, try_workaround};
 use crate::{Source, faults, trial, wait};
 
 /// A run that is to be explained.
@@ -95,10 +96,13 @@ fn add_program_cause(
     explanation: &mut Explanation,
 ) -> bool {
     let Request { plan, timeout, .. } = request;
-    let cause = record.first_cause_mut(&explanation.signature);
-    let Some(cause) = cause.filter(|cause| cause.is_identified() || cause.diagnosis.is_some()) else {
+    let failures = failures_of(record);
+    let Some(cause) = record.first_cause_mut(&explanation.signature) else { return false };
+    if let Some(bug) = &mut cause.library_bug {
+        bug.status = try_workaround(worker, plan, bug, (&explanation.signature, &failures), timeout);
+    } else if !cause.is_identified() && cause.diagnosis.is_none() {
         return false;
-    };
+    }
     add_code(worker, plan, cause, timeout);
     *explanation = std::mem::take(explanation).with_cause(cause);
     true

@@ -17,11 +17,13 @@ mod queue;
 mod source_line;
 mod trial;
 mod wait;
+mod workaround;
 
 pub use self::code::{add_code, add_setting, find_code};
 pub use self::explain::{Request, complete, explain_violation, explain_wait};
 pub use self::inputs::find_inputs;
 pub use self::trial::try_settings_alone;
+pub use self::workaround::try_workaround;
 
 /// The number of further runs for the lines of one cause, or for the settings of one violation.
 pub const MAX_RUNS: usize = 3;

@@ -3,11 +3,12 @@
 use std::ops::{Range, RangeInclusive};
 
 use outcome::causes::Mark;
+use state::printed::{ErrorLevel, PrintedError};
 use steps::{LoggedStep, Role};
 use trace::Name;
 
 use crate::evidence::{AFTERMATH, Evidence, Hop, Trail};
-use crate::history::ProcessChange;
+use crate::history::{Line, ProcessChange};
 use crate::item::Item;
 use crate::matching::Comparison;
 
@@ -23,6 +24,17 @@ pub struct Diagnosis<'a> {
 
 /// The kinds of step.
 impl<'a> Diagnosis<'a> {
+    /// The last error of the highest level that a service has printed during its steps for the input. A warning is none.
+    pub fn printed_error(&self) -> Option<(&'a Line, PrintedError)> {
+        /// An error that is printed this long after an input's last step may still be about that input, in nanoseconds.
+        const PRINT_DELAY: u64 = 100_000_000;
+        let times = self.trail.hops().next()?.logged.at..=self.trail.hops().next_back()?.logged.at + PRINT_DELAY;
+        let is_own =
+            |line: &Line| times.contains(&line.stamp.at) && self.trail.hops().any(|hop| hop.logged.node == line.node);
+        let errors = self.run.activity.errors(is_own).into_iter();
+        errors.filter(|(_, error)| error.level > ErrorLevel::Warning).max_by_key(|(_, error)| error.level)
+    }
+
     /// The steps of the failing message, and then those of the one that succeeded.
     pub fn known_hops(&self) -> impl Iterator<Item = &'a Hop<'a>> + use<'a> {
         self.trail.hops().chain(self.usual.hops())

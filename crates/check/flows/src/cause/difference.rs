@@ -9,15 +9,13 @@ use super::decisive::Decisive;
 use super::diagnosis::Diagnosis;
 use super::example::shorten;
 use crate::evidence::{AFTERMATH, Evidence, Hop, Trail};
-use crate::history::{Change, Line};
+use crate::history::Change;
 use crate::item::Stamp;
 
 /// The number of rows, so that a finding fits a screen.
 const MAX_ROWS: usize = 12;
 /// The number of rows that are kept before the decisive one, if some are left out.
 const ROWS_BEFORE: usize = 6;
-/// An error that is printed this long after an input's last step may still be about that input, in nanoseconds.
-const PRINT_DELAY: u64 = 100_000_000;
 
 /// A row before it is folded.
 struct Aligned<'a> {
@@ -103,12 +101,8 @@ fn add_faults<'a>(diagnosis: &Diagnosis<'a>, rows: &mut Vec<Aligned<'a>>) {
     for fault in run.faults.iter().filter(|fault| fault.overlaps(&times)) {
         insert_row(rows, fault.began, Kind::Fault, format!("fault: {} {}", fault.kind, fault.target));
     }
-    let is_own_error = |line: &&Line| {
-        let is_during = (first.logged.at..=last.logged.at + PRINT_DELAY).contains(&line.stamp.at);
-        is_during && state::is_error_line(&line.text) && trail.hops().any(|hop| hop.logged.node == line.node)
-    };
-    if let Some(line) = run.activity.lines.iter().rfind(is_own_error) {
-        let label = format!("{} prints \"{}\"", service_of(line.node), shorten(&line.text));
+    if let Some((line, error)) = diagnosis.printed_error() {
+        let label = format!("{} prints {error}", service_of(line.node));
         insert_row(rows, line.stamp, Kind::Added, label);
     }
     for change in &run.activity.changes {

@@ -1,6 +1,6 @@
 //! Puts a cause together: its name, its mistake, its marked steps and its difference from a success.
 
-use outcome::causes::Cause;
+use outcome::causes::{Action, Cause};
 use steps::Role;
 
 use super::catalogue::{Context, Proof};
@@ -25,28 +25,14 @@ pub struct Inquiry<'a> {
 /// The distinct causes of these cases, in their order.
 pub fn distinct_causes<'c>(inquiry: Inquiry<'_>, cases: impl Iterator<Item = &'c Case<'c>>) -> Vec<Cause> {
     let mut causes: Vec<Cause> = Vec::new();
-    let mut of_skipped: Vec<String> = Vec::new();
     for case in cases {
         let example = Example::of(inquiry.run, inquiry.comparison, case);
         let cause = explain(inquiry, &example);
         if causes.iter().all(|known| known.name != cause.name) {
-            if example.anomaly == Anomaly::Missing && diagnose(inquiry, &example, &Trail::default()).is_skipped() {
-                of_skipped.push(cause.name.clone());
-            }
             causes.push(cause);
         }
     }
-    // A library that drops a batch also drops records that it has fetched only once, which look like the service's mistake.
-    if causes.iter().any(|cause| cause.library_bug.is_some()) {
-        causes.retain(|cause| cause.library_bug.is_some() || !of_skipped.contains(&cause.name));
-    }
     causes
-}
-
-fn diagnose<'a>(inquiry: Inquiry<'a>, example: &'a Example<'a>, no_trail: &'a Trail<'a>) -> Diagnosis<'a> {
-    let Inquiry { run, comparison, .. } = inquiry;
-    let usual = example.succeeded.as_ref().map_or(no_trail, |succeeded| &succeeded.trail);
-    Diagnosis { run, comparison, input: example.failed.item, trail: &example.failed.trail, usual }
 }
 
 pub fn explain(inquiry: Inquiry<'_>, example: &Example<'_>) -> Cause {
@@ -68,25 +54,27 @@ pub fn explain_with(
     let anomaly = example.anomaly;
     let failed = &example.failed;
     let no_trail = Trail::default();
-    let diagnosis = diagnose(inquiry, example, &no_trail);
+    let usual = example.succeeded.as_ref().map_or(&no_trail, |succeeded| &succeeded.trail);
+    let diagnosis = Diagnosis { run, comparison: inquiry.comparison, input: failed.item, trail: &failed.trail, usual };
     let standstill = if anomaly == Anomaly::Unfinished { inquiry.standstill } else { None };
-    let mut proof = prove(&diagnosis);
+    let proof = prove(&diagnosis);
     let overwriting = example.overwrite.and_then(|overwrite| decisive::overwriting(&diagnosis, overwrite));
     let decisive = overwriting.or_else(|| decisive::find(&diagnosis, anomaly));
 
     let mut cause = named_cause(&diagnosis, anomaly, decisive.as_ref(), proof.as_ref());
     cause.library_bug = libraries::find(&diagnosis, anomaly, standstill.is_some());
+    cause.printed_error =
+        diagnosis.printed_error().map(|(line, error)| format!("Meanwhile, {} printed {error}", line.node));
     cause.diagnosis = standstill.map(|standstill| standstill.diagnosis.clone());
-    if let Some(bug) = &cause.library_bug {
-        cause.name = Cause::name_of(&[&cause.service, &bug.id]);
-        cause.explained_by = None;
-        proof = None;
-    } else if proof.is_none()
+    if proof.is_none()
         && let Some(request) = standstill.and_then(|standstill| standstill.failed_request.as_ref())
     {
         cause.name = Cause::name_of(&[&cause.service, anomaly.slug(), request.as_str()]);
     }
     cause.marks = marks::find(&diagnosis, anomaly, decisive.as_ref(), &cause.service);
+    for wait in cause.marks.iter_mut().filter(|mark| mark.action == Action::Wait) {
+        wait.idle_at = example.succeeded.as_ref().map(|succeeded| succeeded.item.stored.event);
+    }
     // An input that was never delivered lacks all steps, which explains nothing.
     if decisive.is_some() || !failed.trail.is_empty() {
         cause.difference.rows = difference::rows(&diagnosis, decisive.as_ref(), &cause.marks);

@@ -1,5 +1,6 @@
 //! Describes a program that has stopped working: its last request, its last attempt to connect, and the error that it repeats.
 
+use state::printed::{ErrorLevel, PrintedError};
 use steps::labels::Mode;
 use steps::{LoggedStep, Role, StepName};
 use trace::ConnectFailure;
@@ -34,9 +35,13 @@ pub fn standstill(run: &Evidence<'_>) -> Option<Standstill> {
         return None;
     }
     let failure = last_failure(steps);
-    let last_sign = failure.map(describe_failure).or(connection).or(request);
+    let mut last_sign = failure.map(describe_failure).or(connection);
+    // Beside an error, a request that did not fail says nothing.
+    if last_sign.is_none() && error.is_none() {
+        last_sign = request;
+    }
     let failed_request = failure.map(|error| StepName::parse(error.step.name.request_text()));
-    Some(Standstill { text, diagnosis: join(&[&last_sign, &error]), failed_request })
+    Some(Standstill { text, diagnosis: join(&[&error, &last_sign]), failed_request })
 }
 
 /// The last error after which no request of the same kind has succeeded.
@@ -151,23 +156,25 @@ fn last_attempt_to_connect(run: &Evidence<'_>, steps: &[&LoggedStep], since: u64
     Some(format!("The last attempt of {node} to connect to {peer}, at {stamp}, {result}"))
 }
 
-/// Quotes the error that is printed most often after the healing. The first error after a fault is usually the fault itself.
+/// Quotes the error that is repeated after the healing, since the first after a fault is usually the fault itself. Without one, quotes the
+/// first of the highest level. A warning counts only if it is repeated, and the program has printed no error.
 fn printed_error(run: &Evidence<'_>, since: u64, healed: u64) -> Option<String> {
-    let is_own = |line: &Line| (since..run.verify.at).contains(&line.stamp.at) && run.is_reader(line.node);
-    let errors: Vec<&Line> =
-        run.activity.lines.iter().filter(|line| is_own(line) && state::is_error_line(&line.text)).collect();
-    let mut counts: sorted::Map<String, (usize, &Line)> = sorted::Map::new();
-    for line in errors.iter().filter(|line| line.stamp.at >= healed) {
-        let (count, last) = counts.entry(steps::without_ids(&line.text)).or_insert((0, line));
+    let mut errors =
+        run.activity.errors(|line| (since..run.verify.at).contains(&line.stamp.at) && run.is_reader(line.node));
+    let highest = errors.iter().map(|(_, error)| error.level).max()?;
+    errors.retain(|(_, error)| error.level >= highest.min(ErrorLevel::Error));
+    let mut counts: sorted::Map<String, (usize, &(&Line, PrintedError))> = sorted::Map::new();
+    for printed in errors.iter().filter(|(line, _)| line.stamp.at >= healed) {
+        let (count, last) = counts.entry(steps::without_ids(&printed.1.text)).or_insert((0, printed));
         *count += 1;
-        *last = line;
+        *last = printed;
     }
-    // Of the lines of one traceback, the last has the error.
-    if let Some((count, line)) = counts.values().max_by_key(|(count, line)| (*count, line.stamp))
-        && *count >= MIN_REPEATS
+    let repeated = counts.values().filter(|(count, _)| *count >= MIN_REPEATS);
+    if let Some((count, (line, error))) =
+        repeated.max_by_key(|(count, (line, error))| (error.level, *count, line.stamp))
     {
-        return Some(format!("It printed this error {count} times, last at {}: \"{}\"", line.stamp, line.text));
+        return Some(format!("{} printed {error} {count} times, last at {}", line.node, line.stamp));
     }
-    let first = errors.first()?;
-    Some(format!("The first error since its last finished input, at {}: \"{}\"", first.stamp, first.text))
+    let (line, error) = errors.iter().find(|(_, error)| error.level == highest && highest > ErrorLevel::Warning)?;
+    Some(format!("{} printed {error} at {}", line.node, line.stamp))
 }

@@ -6,7 +6,7 @@ use steps::StepName;
 pub struct Standstill {
     /// All evidence, as sentences without the last full stop.
     pub text: String,
-    /// The last failed request, or else the last request or attempt to connect, and the error that the program has printed.
+    /// The error that the program has printed, and its last failed request or attempt to connect. Without these, its last request.
     pub diagnosis: String,
     /// The last request that got an error.
     pub failed_request: Option<StepName>,

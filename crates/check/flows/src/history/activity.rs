@@ -1,5 +1,6 @@
 //! Folds the lines that programs print and the changes of their processes, in every trace mode.
 
+use state::printed::PrintedError;
 use trace::{Event, EventKind, Name, StopReason};
 
 use crate::item::Stamp;
@@ -48,6 +49,21 @@ pub struct Activity {
 }
 
 impl Activity {
+    /// The errors among some of the lines, each with its line, in the order of time.
+    pub fn errors(&self, is_included: impl Fn(&Line) -> bool) -> Vec<(&Line, PrintedError)> {
+        let mut by_node: sorted::Map<Name, Vec<&Line>> = sorted::Map::new();
+        for line in self.lines.iter().filter(|line| is_included(line)) {
+            by_node.entry(line.node).or_insert(Vec::new()).push(line);
+        }
+        let mut errors = Vec::new();
+        for lines in by_node.values() {
+            let of_node = PrintedError::all_in(lines.iter().map(|line| line.text.as_str()));
+            errors.extend(of_node.into_iter().map(|error| (lines[error.line], error)));
+        }
+        errors.sort_by_key(|(line, _)| line.stamp);
+        errors
+    }
+
     pub fn observe(&mut self, event: &Event) {
         let node = event.node;
         let stamp = Stamp::of(event);

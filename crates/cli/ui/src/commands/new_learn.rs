@@ -194,7 +194,7 @@ fn result_of(Report { outcome: sim::Outcome { record, inventory, .. }, programs,
     let failures =
         missed.map(|it| (it.subject.clone(), if has_ended_early { &record.reason } else { &it.reason }.clone()));
     let mut seen = BTreeSet::new();
-    let errors = programs.iter().flat_map(|it| it.output.lines()).filter(|line| state::is_error_line(line));
+    let errors = programs.iter().flat_map(|it| it.output.lines()).filter(|line| state::printed::is_error_line(line));
     let errors = errors.filter(|line| seen.insert(line.replace(|it: char| it.is_ascii_hexdigit() || it == ' ', "")));
     let errors = errors.take(MAX_ERRORS.0).map(|line| line.trim().chars().take(MAX_ERRORS.1).collect());
     let warnings = programs.iter().flat_map(|it| it.summary.warnings.paragraphs());

@@ -54,7 +54,7 @@ pub fn show_causes(arguments: &Show, signature: &str) -> Result<(), CliError> {
             for mark in &mut cause.marks {
                 mark.code = fixes::find_code(worker, &plan, mark, run_timeout(&plan))?;
             }
-            stacks::doubt_shared_lines(&mut cause.marks);
+            stacks::separate_shared_lines(&mut cause.marks);
         }
     }
     let mut screen = Screen::default();

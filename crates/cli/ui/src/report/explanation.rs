@@ -11,6 +11,7 @@ pub fn render(explanation: &Explanation) -> Markup {
     html! {
         (affected(explanation))
         @if !explanation.cause.is_empty() { p { b { @if explanation.has_cause() { "Cause: " } @else { "Seen: " } } (with_code(&explanation.cause)) } }
+        @if !explanation.possibility.is_empty() { p { b { "Maybe: " } (with_code(&explanation.possibility)) } }
         @if let Some(fix) = &explanation.fix {
             p { b { "Fix: " } (with_code(&fix.text)) @if let Some(setting) = &fix.setting { br; (line(setting)) } }
         }

@@ -124,6 +124,9 @@ pub(super) fn message(entry: &Entry) -> String {
     let mut lines = vec![format!("{}: {}", entry.label, explanation.headline()), format!("when: {}", entry.example)];
     let code = entry.code.iter().filter(|row| !row.is_caller);
     lines.extend(code.map(|row| format!("{} {}: {}", row.place(), row.text, row.remark)));
+    if !explanation.possibility.is_empty() {
+        lines.push(format!("maybe: {}", explanation.possibility));
+    }
     if let Some(fix) = &explanation.fix {
         lines.push(format!("fix: {}", fix.text));
         lines.extend(fix.setting.iter().map(|line| format!("{} {}: {}", line.place(), line.code(), line.note)));

@@ -68,6 +68,9 @@ pub fn add(screen: &mut Screen, explanation: &Explanation, layout: Layout<'_>) {
     if !explanation.cause.is_empty() {
         cause = layout.sentences(if explanation.has_cause() { "cause" } else { "seen" }, &explanation.cause);
     }
+    if !explanation.possibility.is_empty() {
+        layout.add_labelled(&mut cause, "maybe", &explanation.possibility);
+    }
     let mut fix = Screen::default();
     if let Some(known) = &explanation.fix {
         fix = layout.sentences("fix", &known.text);

@@ -74,6 +74,11 @@ declare_keys! {
         /// path. Faults of disks do not reach them.
         SHARED_VOLUMES("shared_volumes", example = r#"{ spool = "/var/spool/app" }"#):
             IndexMap<String, String> = IndexMap::new() => shared_volumes;
+        /// Tries a workaround: a setting that overrides the program's own, if librdkafka is a shared library.
+        LIBRDKAFKA("librdkafka", example = r#""metadata.recovery.strategy=none""#): Option<String> = None => librdkafka;
+        /// Tries a workaround: the program is restarted whenever this step fails.
+        RESTART_AFTER_ERROR("restart_after_error", example = r#""OffsetFetch""#):
+            Option<String> = None => restart_after_error;
     }
 }
 

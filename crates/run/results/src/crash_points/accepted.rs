@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use outcome::Behaviour;
+use outcome::causes::Cause;
 use plan::allowances::covers_signature;
 use serde::{Deserialize, Serialize};
 
@@ -122,8 +123,12 @@ impl Accepted {
     fn covers_cause(&self, cell: &str, trial: &FailedTrial, violation: &Violation) -> bool {
         let leader = &violation.leader(&trial.violations).cause;
         let is_named = leader.is_identified() && leader.name == self.name;
+        // Release 0.5.0 named a finding after the library's bug whose symptom it had.
+        let is_named_by_bug = [leader, &violation.cause].iter().any(|cause| {
+            cause.library_bug.as_ref().is_some_and(|bug| Cause::name_of(&[&cause.service, &bug.id]) == self.name)
+        });
         let is_listed = self.cells.get(&violation.cause.name).is_some_and(|cells| cells.contains(cell));
-        self.violations.contains(&violation.signature) && (is_named || is_listed)
+        self.violations.contains(&violation.signature) && (is_named || is_named_by_bug || is_listed)
     }
 }
 

@@ -89,6 +89,12 @@ impl Outcome {
             Consequence::EndedOtherwise => Outcome::Other,
             Consequence::Differs => Outcome::Differs,
             Consequence::Lost => Outcome::Lost,
+            // The row is unfinished because its message is lost, which each mistake of such a row proves.
+            Consequence::Stuck
+                if Signature(signature).begins_with("flow/stuck") && record.mistake(signature).is_some() =>
+            {
+                Outcome::Lost
+            }
             Consequence::Stuck => Outcome::Stuck,
             Consequence::Twice => Outcome::Twice,
             Consequence::Wrong => Outcome::Wrong,

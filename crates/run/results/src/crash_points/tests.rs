@@ -103,6 +103,54 @@ fn an_allowance_of_an_ending_makes_its_cells_incomplete_until_they_are_accepted_
     }
 }
 
+/// A proven mistake whose requests also have the symptom of a library's bug. Release 0.5.0 stored no `status`.
+fn with_library_bug(status: Option<&str>) -> [(Failure, Vec<Value>); 1] {
+    let mut violation = early();
+    let bug = &mut violation["cause"]["library_bug"];
+    *bug = json!({ "id": "lib-7", "library": "lib 1.0", "symptom": "drops records", "workaround": "Upgrade." });
+    if let Some(status) = status {
+        bug["status"] = status.into();
+    }
+    [(Failure::Error, vec![violation])]
+}
+
+#[test]
+fn a_librarys_bug_is_the_cause_only_if_it_was_shown_and_never_the_name() {
+    let explain = |status| {
+        let Finding { name, explanation, .. } = table(&with_library_bug(status), &[]).findings.remove(0);
+        assert_eq!(name, "billing/early/publish");
+        [explanation.cause, explanation.possibility]
+    };
+    assert_eq!(explain(None), ["early.", "A known bug of lib 1.0: it drops records. Try this: Upgrade."]);
+    assert_eq!(explain(Some("ruled-out")), ["early.", ""]);
+    assert_eq!(explain(Some("shown")), ["A known bug of lib 1.0: it drops records.", ""]);
+}
+
+#[test]
+fn an_entry_with_the_name_of_a_librarys_bug_covers_only_a_cause_with_its_symptom() {
+    let cells = with_library_bug(None);
+    let mut accepted = accept_all(&table(&cells, &[]));
+    accepted[0].name = "billing/lib-7".into();
+    let known = table(&cells, &accepted);
+    assert!(known.verdict_line().starts_with("PASS") && known.fixed().is_empty(), "{}", known.verdict_line());
+    assert_eq!(new_findings(&table(&[(Failure::Error, vec![early()])], &accepted)), ["billing/early/publish"]);
+}
+
+#[test]
+fn an_unfinished_row_is_lost_only_if_a_mistake_proves_that_its_message_is() {
+    let outcome = |signature: &str, has_mistake: bool| {
+        let mut flow = ::outcome::FlowRecord::default();
+        if has_mistake {
+            let mistake = json!({ "slug": "no-outbox", "text": "", "remedy": "" });
+            flow.mistakes.insert(signature.into(), serde_json::from_value(mistake).unwrap());
+        }
+        Outcome::of_violation(&::outcome::RunRecord { flows: vec![flow], ..Default::default() }, signature)
+    };
+    assert_eq!(outcome("flow/stuck/orders/payments", true), Outcome::Lost);
+    assert_eq!(outcome("flow/stuck/orders/payments", false), Outcome::Stuck);
+    assert_eq!(outcome("flow/unfinished/orders/payments", true), Outcome::Stuck);
+}
+
 #[test]
 fn a_trial_keeps_all_allowances_but_those_of_endings() {
     let allow = ["flow/parked", "flow/missing", "flow/dead-lettered/a/b", "flow/differs", "unseen"].map(String::from);

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use outcome::causes::{Cause, Mark};
+use outcome::causes::{BugStatus, Cause, Mark};
 use outcome::inputs::InputSearch;
 use outcome::{Behaviour, CheckRecord, Conclusion, RunRecord};
 use plan::{Flow, Signature};
@@ -171,7 +171,7 @@ impl Violation {
     /// The mistake, or else the difference or the summary, in one sentence.
     pub fn title(&self) -> String {
         let Cause { service, step, mistake, marks, .. } = &self.cause;
-        if let Some(bug) = &self.cause.library_bug {
+        if let Some(bug) = self.cause.bug_that_is(BugStatus::Shown) {
             return format!("{} {}", bug.library, bug.symptom);
         }
         match (mistake, self.outcome) {

@@ -54,6 +54,9 @@ pub struct Explanation {
     /// Whether the harm has had its further runs.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_complete: bool,
+    /// A known bug of a library that no run has shown or ruled out, with the change to try.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub possibility: String,
     pub fix: Option<Fix>,
     /// For example `the steps of o-7`.
     #[serde(skip_serializing_if = "String::is_empty")]

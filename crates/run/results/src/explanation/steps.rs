@@ -10,11 +10,11 @@ pub fn of_cause(cause: &Cause) -> Vec<Step> {
         rows.iter().map(|row| of_row(row, row.mark.and_then(|it| cause.marks.get(it)))).collect();
     // The place at which a service waits has no row, and older builds did not link rows to marks.
     for (index, mark) in cause.marks.iter().enumerate() {
-        let Some(code) = line_of(mark, StepKind::Failed) else { continue };
+        let is_wait = mark.action == Action::Wait;
+        let kind = if is_wait { StepKind::Failed } else { StepKind::Unusual };
+        let Some(code) = line_of(mark, kind) else { continue };
         if rows.iter().all(|row| row.mark != Some(index)) {
-            let is_wait = mark.action == Action::Wait;
             let text = if is_wait { mark.service.clone() } else { format!("{}: {}", mark.service, mark.step) };
-            let kind = if is_wait { StepKind::Failed } else { StepKind::Unusual };
             steps.push(Step { kind, text, remark: mark.result.clone(), code: Some(code), ..Step::default() });
         }
     }

@@ -145,7 +145,7 @@ pub fn last_lines(plan: &Plan, record: &RunRecord, log: &ProgramLog) -> Vec<Stri
     let mentions = earlier.iter().filter(|line| id.is_some_and(|id| has_word(&line.text, id))).take(MAX_MENTIONS);
     // The cause of a flow that has never worked is at the start of the output.
     let has_no_output = record.flows.iter().any(|flow| flow.inputs > 0 && flow.without_output == flow.inputs);
-    let first_error = earlier.iter().find(|line| has_no_output && state::is_error_line(&line.text));
+    let first_error = earlier.iter().find(|line| has_no_output && state::printed::is_error_line(&line.text));
     let mut shown = Vec::from_iter(mentions.filter(|line| Some(*line) != first_error).chain(first_error));
     shown.sort_by_key(|line| line.at);
     let mut chosen: Vec<String> =

@@ -18,6 +18,9 @@ pub(crate) fn sentences(explanation: &Explanation, tokens: &Tokens, ui: &mut Ui)
     if !explanation.cause.is_empty() {
         show_sentence(if explanation.has_cause() { "Cause: " } else { "Seen: " }, &explanation.cause, ui);
     }
+    if !explanation.possibility.is_empty() {
+        show_sentence("Maybe: ", &explanation.possibility, ui);
+    }
     if let Some(fix) = &explanation.fix {
         show_sentence("Fix: ", &fix.text, ui);
         fix.setting.iter().for_each(|line| show_line(line, tokens, ui));

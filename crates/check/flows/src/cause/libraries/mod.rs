@@ -1,10 +1,10 @@
-//! Matches a failure with the known bugs of client libraries, so that a finding names the library and not the user.
+//! Matches a failure with the known bugs of client libraries. A match is only a possibility, until `fixes` has tried its workaround.
 //!
 //! The bugs are data: each broker's module has a table, and benches/real-bugs/README.md has the case that proves each workaround.
 
 mod kafka;
 
-use outcome::causes::LibraryBug;
+use outcome::causes::{BugStatus, LibraryBug, Workaround};
 use steps::{LastRequest, RequestResult, SharedClient};
 
 use super::diagnosis::Diagnosis;
@@ -12,15 +12,18 @@ use crate::fate::Anomaly;
 
 /// A bug of a client library.
 struct KnownBug {
-    /// The last part of a finding's name.
     id: &'static str,
     library: &'static Library,
+    /// The first version with the bug.
+    since: [u32; 3],
     /// The first version without the bug. `None` while the bug is open.
     fixed_in: Option<[u32; 3]>,
     symptom: Symptom,
     /// The wrong behaviour, as the rest of a sentence that begins with the library.
     text: &'static str,
     workaround: &'static str,
+    /// The workaround as a change of the plan, if it can be tried.
+    change: Option<fn() -> Workaround>,
     report: Option<&'static str>,
 }
 
@@ -42,10 +45,10 @@ enum Symptom {
     SkipsAfterSeek,
 }
 
-/// The known bug that explains an input's anomaly, if the service's library has one.
+/// The known bug whose symptom an input's anomaly has, if the service's library has one.
 pub fn find(diagnosis: &Diagnosis<'_>, anomaly: Anomaly, has_stopped: bool) -> Option<LibraryBug> {
     let run = diagnosis.run;
-    for (_, clients) in run.log.clients().filter(|(node, _)| run.is_reader(*node)) {
+    for (node, clients) in run.log.clients().filter(|(node, _)| run.is_reader(*node)) {
         for bug in kafka::BUGS {
             let Some(version) = bug.affected_version(clients) else { continue };
             let matches = match bug.symptom {
@@ -58,7 +61,7 @@ pub fn find(diagnosis: &Diagnosis<'_>, anomaly: Anomaly, has_stopped: bool) -> O
                 }
             };
             if matches {
-                return Some(bug.with_version(&version));
+                return Some(bug.in_service(judge::service_of(node), &version));
             }
         }
     }
@@ -72,17 +75,23 @@ impl KnownBug {
             let (name, version) = client.borrow().software.clone()?;
             (self.library.version_in)(&name, &version).map(str::to_owned)
         })?;
-        let is_affected = self.fixed_in.is_none_or(|fixed| parse_version(&version).is_some_and(|used| used < fixed));
+        let is_affected = match parse_version(&version) {
+            Some(used) => self.since <= used && self.fixed_in.is_none_or(|fixed| used < fixed),
+            None => self.fixed_in.is_none(),
+        };
         if is_affected { Some(version) } else { None }
     }
 
-    fn with_version(&self, version: &str) -> LibraryBug {
+    fn in_service(&self, service: &str, version: &str) -> LibraryBug {
         LibraryBug {
             id: self.id.to_owned(),
             library: format!("{} {version}", self.library.name),
             symptom: self.text.to_owned(),
             workaround: self.workaround.to_owned(),
             report: self.report.map(str::to_owned),
+            service: service.to_owned(),
+            change: self.change.map(|change| change()),
+            status: BugStatus::Possible,
         }
     }
 }
@@ -129,9 +138,17 @@ mod tests {
         assert_eq!(version("confluent-kafka-python", "1.9.2-rdkafka-1.9.2").as_deref(), Some("1.9.2"));
         assert_eq!(version("node-rdkafka", "2.14.0-librdkafka-1.9.2").as_deref(), Some("1.9.2"));
         assert_eq!(version("librdkafka", "1.8.2-RC1").as_deref(), Some("1.8.2-RC1"));
-        assert_eq!(version("confluent-kafka-python", "2.0.2-rdkafka-2.0.2"), None);
+        assert_eq!(version("confluent-kafka-python", "2.0.2-rdkafka-2.0.2").as_deref(), Some("2.0.2"));
+        assert_eq!(version("confluent-kafka-python", "2.1.0-rdkafka-2.1.0"), None);
         assert_eq!(version("librdkafka", "unknown"), None);
         assert_eq!(version("apache-kafka-java", "1.1.0"), None);
+    }
+
+    #[test]
+    fn a_bug_matches_no_version_before_the_one_that_brought_it() {
+        let bug = kafka::BUGS.iter().find(|bug| bug.id == "librdkafka-waits-for-coordinator").unwrap();
+        let is_affected = |version| bug.affected_version(&[client(("librdkafka", version), &[])]).is_some();
+        assert_eq!(["2.8.0", "2.10.0", "2.16.0"].map(is_affected), [false, true, true]);
     }
 
     #[test]

@@ -83,6 +83,17 @@ fn an_id_in_binary_data_is_whole_after_its_length() {
 }
 
 #[test]
+fn a_stuck_service_shows_its_exception_and_no_earlier_warning_or_later_remark() {
+    let mut run = on_queue();
+    let traceback = ["Traceback (most recent call last):", "  File \"./a.py\", line 3, in f", "KeyError: 'id'"];
+    for text in [&["WARN a send failed"; 3][..], &traceback, &["(Background on this error at: a)"]].concat() {
+        let stamp = run.tick();
+        run.activity.lines.push(Line { node: run.node, stamp, text: text.into() });
+    }
+    assert!(run.standstill().contains("billing-0 printed \"KeyError: 'id'\" (a.py:3) at"), "{}", run.standstill());
+}
+
+#[test]
 fn a_stuck_service_shows_its_repeated_error_and_its_last_attempt_to_connect() {
     let ended = Stamp { event: EventId(5), at: 5 * MILLISECOND };
     let mut run = Run { progress: Progress::Unsubscribed(Name::new("reset"), ended), ..on_queue() };
@@ -94,7 +105,7 @@ fn a_stuck_service_shows_its_repeated_error_and_its_last_attempt_to_connect() {
     let broker = Name::new("broker-1");
     run.observe(run.node, EventKind::ConnectFailed { peer: broker, reason: ConnectFailure::TimedOut });
     let expected =
-        "connect to broker-1, at 0.015 s, timed out. It printed this error 3 times, last at 0.014 s: \"Error: busy 3\"";
+        "connect to broker-1, at 0.015 s, timed out. billing-0 printed \"Error: busy 3\" 3 times, last at 0.014 s";
     assert!(run.standstill().ends_with(expected), "{}", run.standstill());
 
     run.observe(run.node, EventKind::ConnectionOpened { connection: 1, peer: broker });

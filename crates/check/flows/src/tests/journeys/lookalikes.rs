@@ -143,7 +143,8 @@ fn a_program_that_stands_still_is_described_by_its_last_request_and_its_first_er
     }
     let text = describe(&run).unwrap();
     assert!(
-        text.contains("`Produce to invoices` at 0.012 s, which got no response") && text.ends_with("\"Error: gone\""),
+        text.contains("`Produce to invoices` at 0.012 s, which got no response")
+            && text.ends_with("\"Error: gone\" at 0.014 s"),
         "{text}"
     );
 
