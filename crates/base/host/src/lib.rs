@@ -37,6 +37,7 @@ pub use network::{
     is_external,
 };
 pub use notify::{Notified, Notify};
+pub use panic::panic_file;
 pub use tls::{NewTlsSession, TlsSession};
 pub use trace::{CloseReason, ConnectFailure};
 pub use world::{DiskView, FileContent, World};

@@ -62,3 +62,28 @@ pub(crate) fn message(payload: &(dyn Any + Send)) -> String {
 pub(crate) fn catch_poll<T>(future: Pin<&mut dyn Future<Output = T>>, cx: &mut Context<'_>) -> Result<Poll<T>, String> {
     catch(|| future.poll(cx))
 }
+
+/// Extracts the file from the text of a caught panic, whose syntax is `MESSAGE at FILE:LINE`. Drops the line, which changes
+/// with edits, and the path above the crate's folder, which differs between machines.
+pub fn panic_file(message: &str) -> &str {
+    let location = message.rsplit_once(" at ").map_or(message, |(_, location)| location);
+    let file = location.rsplit_once(':').map_or(location, |(file, _)| file);
+    let folder = file.rfind("/src/").and_then(|end| file[..end].rfind('/'));
+    folder.map_or(file, |before| &file[before + 1..])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::panic_file;
+
+    #[test]
+    fn panic_file_omits_the_line_and_the_path_above_the_crate() {
+        for (message, file) in [
+            ("index out of range at crates/brokers/kafka/broker/src/fetcher.rs:381", "broker/src/fetcher.rs"),
+            ("stuck at 7 at /registry/src/index-1/tokio-1.4/src/task/mod.rs:9", "tokio-1.4/src/task/mod.rs"),
+            ("no reason at an unknown place", "an unknown place"),
+        ] {
+            assert_eq!(panic_file(message), file);
+        }
+    }
+}

@@ -1,7 +1,7 @@
 //! Reads the headline of a violation that was stored without one.
 
-/// The headline of a violation, or else the first sentence of its summary. Earlier releases stored no headline, and the failure of a
-/// program has none.
+/// The headline of a violation, or else the first sentence of its summary. Earlier releases stored no headline, and the reason of
+/// a run that fails without a violation has none.
 pub fn headline_of<'a>(headline: Option<&'a str>, summary: &'a str) -> &'a str {
     headline.unwrap_or_else(|| summary.split_once(". ").map_or(summary, |(first, _)| first))
 }

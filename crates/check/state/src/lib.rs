@@ -26,7 +26,7 @@ pub use describe::activemq::limit_name;
 pub use describe::kafka::explain_error;
 pub use describe::program::{describe_program_warning, program_warning_help};
 pub use describe::resources;
-pub use dialect::{describe, system_of};
+pub use dialect::{describe, describe_with_names, system_of};
 pub use difference::{Change, difference};
 pub use digest::DigestBuilder;
 pub use divergence::{Divergence, Side, StoryDivergence, divergence, story_divergence};

@@ -33,15 +33,32 @@ pub struct Message {
     /// The setting of durability, replication or timeouts that a run ignores, if the remark is about one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ignored_setting: Option<Box<str>>,
+    /// What a line without effect is about. It ends the id of its finding, which users store, so it must not change.
+    #[serde(skip)]
+    pub subject: Option<Box<str>>,
 }
 
 impl Message {
     /// The argument of [`Message::ignoring`] for a configuration that is not read, and so may have any setting.
     pub(crate) const UNREAD_SETTINGS: &str = "an unread configuration";
+    /// The subject of a volume that is not mounted where the data is written.
+    pub(crate) const UNUSED_VOLUME: &str = "this-volume-does-not-keep-the";
 
     /// A message without help.
     pub fn new(location: Location, text: impl Into<String>) -> Message {
-        Message { location, text: text.into(), help: None, ignored_setting: None }
+        Message { location, text: text.into(), help: None, ignored_setting: None, subject: None }
+    }
+
+    /// Sets [`Message::subject`] to a name, with hyphens for its spaces.
+    pub(crate) fn about(self, name: impl ToString) -> Message {
+        let subject = name.to_string().split_whitespace().collect::<Vec<_>>().join("-");
+        Message { subject: Some(subject.into()), ..self }
+    }
+
+    /// Sets [`Message::subject`] to the first six words of these parts, in lower case and without digits.
+    pub(crate) fn about_words(self, parts: &[&str]) -> Message {
+        let words = parts.iter().flat_map(|part| part.split(|it: char| !it.is_alphabetic()));
+        self.about(words.filter(|word| !word.is_empty()).take(6).collect::<Vec<_>>().join("-").to_lowercase())
     }
 
     /// Marks the remark as being about a setting without which no run passes.

@@ -3,7 +3,7 @@
 use harness::context::RunContext;
 use harness::judge::Judge;
 use plan::Terms;
-use processes::{Failure, Severity};
+use processes::Failure;
 use state::ClusterState;
 use trace::{EventId, Name};
 
@@ -27,11 +27,11 @@ pub(crate) fn check_undeclared(run: &RunContext, judge: &Judge, cause: EventId) 
         return;
     };
     let kind = Terms::of(plan.system()).topic;
-    let message = format!(
-        "the {kind} `{name}` never existed: the scenario has no [[{kind}]] of that name, and no program created it. \
-         Correct the name, or add that [[{kind}]]"
+    let headline = format!(
+        "the {kind} `{name}` never existed: the scenario has no [[{kind}]] of that name, and no program created it"
     );
-    node.fail(run, cause, Failure::Run { problem: "undeclared", severity: Severity::Violation, message });
+    let detail = format!(". Correct the name, or add that [[{kind}]]");
+    node.fail(run, cause, Failure::violation("undeclared", headline, &detail));
 }
 
 /// Ends the run if a declaration of a queue or exchange, which the broker has refused with `reply`, contradicts the scenario's.
@@ -56,6 +56,6 @@ pub fn on_conflict(run: &RunContext, node: Name, (kind, name): (&str, &str), rep
         }
         _ => "Give that [[exchange]], which is durable, the program's `type` and `alternate`, or remove it",
     };
-    let message = format!("{node} declares the {kind} `{name}` differently from the scenario: \"{reply}\". {remedy}");
-    program.fail(run, cause, Failure::Run { problem: "declaration-conflict", severity: Severity::Violation, message });
+    let headline = format!("{node} declares the {kind} `{name}` differently from the scenario: \"{reply}\"");
+    program.fail(run, cause, Failure::violation("declaration-conflict", headline, &format!(". {remedy}")));
 }

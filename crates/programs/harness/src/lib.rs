@@ -237,8 +237,8 @@ fn abort(run: &RunContext, node: Name, event: EventId, failure: Failure) {
     let abort = match failure {
         Failure::Start(error) => Abort::BadInput(error),
         Failure::Run { severity: Severity::Error, message, .. } => Abort::Error(message),
-        Failure::Run { severity: Severity::Violation, problem, message } => {
-            Abort::Violation { node, event, problem, message }
+        Failure::Run { severity: Severity::Violation { headline }, problem, message } => {
+            Abort::Violation { node, event, problem, headline, message }
         }
     };
     if run.state.abort.set(abort).is_ok() {

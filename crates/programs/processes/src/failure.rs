@@ -37,10 +37,13 @@ pub enum Failure {
 }
 
 /// The meaning of a failure for the verdict.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub enum Severity {
     /// The program has misbehaved, which fails the run.
-    Violation,
+    Violation {
+        /// The start of the message, without remedies and quoted lines.
+        headline: String,
+    },
     /// The run could not be carried out.
     Error,
 }
@@ -50,12 +53,18 @@ impl Failure {
         Failure::Start(InputError { service: Some(service.to_owned()), problem })
     }
 
+    /// A failure that fails the run. `detail` is empty, or a suffix with further sentences.
+    pub fn violation(problem: &'static str, headline: String, detail: &str) -> Failure {
+        Failure::Run { problem, message: format!("{headline}{detail}"), severity: Severity::Violation { headline } }
+    }
+
     /// The texts in which a secret may stand.
     pub fn texts_mut(&mut self) -> Vec<&mut String> {
         match self {
             Failure::Start(InputError { problem: Problem { message, help }, .. }) => {
                 [message].into_iter().chain(help).collect()
             }
+            Failure::Run { message, severity: Severity::Violation { headline }, .. } => vec![message, headline],
             Failure::Run { message, .. } => vec![message],
         }
     }
@@ -104,8 +113,8 @@ impl Failure {
     pub fn never_ready(node: &str, seconds: u64, check: Option<&str>, log: &ProgramLog) -> Failure {
         let problem =
             check.map_or("it is a job, and has not exited with status 0".into(), |it| format!("in `health`, {it}"));
-        let message = format!("{node} is not ready after {seconds} s: {problem}{}", quote_last_lines(log, node, 0));
-        Failure::Run { problem: "never-ready", severity: Severity::Violation, message }
+        let headline = format!("{node} is not ready after {seconds} s: {problem}");
+        Failure::violation("never-ready", headline, &quote_last_lines(log, node, 0))
     }
 
     /// The failure for a working folder that cannot be created.
@@ -150,8 +159,7 @@ impl Failure {
     /// `exits` ends the sentence "it exited ...", and `started` is the start of the last process that exited.
     pub fn crash_loop(node: &str, exits: &str, started: u64, log: &ProgramLog) -> Failure {
         let (obstacles, lines) = (describe_obstacles(log, node), quote_last_lines(log, node, started));
-        let message = format!("{node} is in a crash loop: it exited {exits}{obstacles}{lines}");
-        Failure::Run { problem: "crash-loop", severity: Severity::Violation, message }
+        Failure::violation("crash-loop", format!("{node} is in a crash loop: it exited {exits}{obstacles}"), &lines)
     }
 
     /// `ports` are those on which the node's program listens instead.
@@ -162,24 +170,28 @@ impl Failure {
         log: &ProgramLog,
     ) -> Failure {
         let others: Vec<String> = ports.iter().filter(|it| it.is_reachable).map(|it| it.port.to_string()).collect();
-        let problem = if ports.iter().any(|it| it.port == port) {
-            format!("listens on port {port} only at 127.0.0.1, which other nodes cannot reach. Let it bind to 0.0.0.0")
+        let (problem, remedy) = if ports.iter().any(|it| it.port == port) {
+            (
+                format!("listens on port {port} only at 127.0.0.1, which other nodes cannot reach"),
+                "Let it bind to 0.0.0.0",
+            )
         } else if others.is_empty() {
-            format!(
-                "has not listened on port {port} within {seconds} s{}. If it needs longer, raise `warmup`",
-                describe_obstacles(log, node)
+            let obstacles = describe_obstacles(log, node);
+            (
+                format!("has not listened on port {port} within {seconds} s{obstacles}"),
+                "If it needs longer, raise `warmup`",
             )
         } else {
-            format!("listens on port {}, not on {port}. Correct its `port`", others.join(" and "))
+            (format!("listens on port {}, not on {port}", others.join(" and ")), "Correct its `port`")
         };
-        let message = format!("{node} {problem}{}", quote_last_lines(log, node, 0));
-        Failure::Run { problem: "never-listened", severity: Severity::Violation, message }
+        let detail = format!(". {remedy}{}", quote_last_lines(log, node, 0));
+        Failure::violation("never-listened", format!("{node} {problem}"), &detail)
     }
 
     /// The failure for a program whose connections or threads have grown by more than the limit, if they have.
     pub fn growth(node: &str, growth: crate::Growth, limit: u32) -> Option<Failure> {
-        let message = growth.describe_excess(node, limit)?;
-        Some(Failure::Run { problem: "grows", severity: Severity::Violation, message })
+        let (headline, detail) = growth.describe_excess(node, limit)?;
+        Some(Failure::violation("grows", headline, &detail))
     }
 
     /// The failure for a program that has not got the setting of its key `librdkafka`.
@@ -193,22 +205,22 @@ impl Failure {
 
     /// The failure for a program that repeats one error without a pause.
     pub fn error_loop(node: &str, error: &str) -> Failure {
-        let message = format!(
-            "{node} printed the same error {REPEATS} times within a simulated second, before any fault: \"{}\". If it \
-             cannot read its input, give the producer the format that it expects",
+        let headline = format!(
+            "{node} printed the same error {REPEATS} times within a simulated second, before any fault: \"{}\"",
             truncate(error, MAX_QUOTED_BYTES)
         );
-        Failure::Run { problem: "error-loop", severity: Severity::Violation, message }
+        let detail = ". If it cannot read its input, give the producer the format that it expects";
+        Failure::violation("error-loop", headline, detail)
     }
 
     /// The failure for a program that has got the same error `count` times in `seconds`.
     pub fn request_loop(node: &str, error: &steps::Step, count: u32, seconds: f64) -> Failure {
-        let message = format!(
+        let headline = format!(
             "{node} is in a request loop: it got {} as the {} {count} times in {seconds:.1} s, although \
              no fault was active",
             error.detail, error.name
         );
-        Failure::Run { problem: "request-loop", severity: Severity::Violation, message }
+        Failure::violation("request-loop", headline, "")
     }
 
     /// `address` is the placeholder for the brokers' address.
@@ -222,18 +234,18 @@ impl Failure {
             Some(help) => help.trim_end_matches('.').to_owned(),
             None => format!("Give it the address {address} in `env` or `command`, or use localhost:{port}"),
         };
-        let message =
-            format!("the run proved nothing: {service} never sent a request to a broker{obstacles}. {help}{lines}");
-        Failure::Run { problem: "never-connected", severity: Severity::Violation, message }
+        let headline = format!("the run proved nothing: {service} never sent a request to a broker{obstacles}");
+        Failure::violation("never-connected", headline, &format!(". {help}{lines}"))
     }
 
     /// The failure for a producer or consumer that has used only an unobserved port of an original.
     pub fn never_observed(service: &str, port: u16, address: &str) -> Failure {
-        let message = format!(
-            "the run proved nothing: {service} used only port {port} of the brokers, whose frames are not observed. \
-             Give it the address {address}, or make it a [[service]] and check its facts with a flow"
+        let headline = format!(
+            "the run proved nothing: {service} used only port {port} of the brokers, whose frames are not observed"
         );
-        Failure::Run { problem: "never-connected", severity: Severity::Violation, message }
+        let detail =
+            format!(". Give it the address {address}, or make it a [[service]] and check its facts with a flow");
+        Failure::violation("never-connected", headline, &detail)
     }
 }
 

@@ -22,8 +22,8 @@ impl Growth {
         Growth { after_warmup: if is_warmup { usage } else { self.after_warmup }, latest: usage }
     }
 
-    /// Describes the first resource that has grown by more than the limit.
-    pub fn describe_excess(self, node: &str, limit: u32) -> Option<String> {
+    /// Describes the first resource that has grown by more than the limit, by a headline and a suffix with the remedy.
+    pub fn describe_excess(self, node: &str, limit: u32) -> Option<(String, String)> {
         let Growth { after_warmup, latest } = self;
         let resources = [
             (
@@ -41,10 +41,11 @@ impl Growth {
         ];
         let (name, before, after, remedy) =
             resources.into_iter().find(|(_, before, after, _)| *after > before + limit as usize)?;
-        Some(format!(
-            "{node} has {after} {name} at the end, and had {before} after the warm-up. They grow with the inputs, so it will reach \
-             a limit of its machine or its peer. {remedy}. If a pool is that large, raise `expect.max_growth`"
-        ))
+        let detail = format!(
+            ". They grow with the inputs, so it will reach a limit of its machine or its peer. {remedy}. If a pool is that \
+             large, raise `expect.max_growth`"
+        );
+        Some((format!("{node} has {after} {name} at the end, and had {before} after the warm-up"), detail))
     }
 }
 
@@ -57,7 +58,7 @@ mod tests {
         let usage = |connections, threads| Usage { connections, threads };
         let started = Growth::default().with(usage(3, 300), true);
         assert_eq!(started.with(usage(500, 900), false).with(usage(13, 310), false).describe_excess("app-0", 10), None);
-        let text = started.with(usage(3, 311), false).describe_excess("app-0", 10).unwrap();
+        let (text, _) = started.with(usage(3, 311), false).describe_excess("app-0", 10).unwrap();
         assert!(text.starts_with("app-0 has 311 threads at the end, and had 300"), "{text}");
     }
 }

@@ -8,8 +8,16 @@ pub mod resources;
 
 use trace::{EventKind, FrameInfo, Protocol};
 
+/// Gives the name of the queue message with an id.
+pub(crate) type MessageNames<'a> = &'a dyn Fn(u64) -> String;
+
+/// Names a message by its id.
+pub(crate) fn by_id(message: u64) -> String {
+    message.to_string()
+}
+
 /// Describes an event in the words that a system uses unless it has its own.
-pub(crate) fn describe_in_common_words(kind: &EventKind) -> String {
+pub(crate) fn describe_in_common_words(kind: &EventKind, name_of: MessageNames<'_>) -> String {
     use EventKind as K;
     match kind {
         K::PhaseBegan { phase } => format!("phase {phase:?}").to_lowercase(),
@@ -50,7 +58,7 @@ pub(crate) fn describe_in_common_words(kind: &EventKind) -> String {
         trace::program_events!() => program::describe(kind),
         K::NoteShown { note } => format!("note {note}"),
         K::Violation { oracle, summary, .. } => format!("VIOLATION of {oracle}: {summary}"),
-        trace::queue_events!() => queue::describe(kind),
+        trace::queue_events!() => queue::describe(kind, name_of),
         trace::kafka_events!() => kafka::describe(kind),
     }
 }

@@ -4,14 +4,14 @@ use trace::{
     DeadLetter, Detector, DrainOutcome, EventKind, Name, PublishFailure, QuorumRole, RemovalReason, Settlement,
 };
 
-use crate::describe::truncate_text;
+use crate::describe::{MessageNames, truncate_text};
 
 /// Describes an event that matches [`trace::queue_events`].
-pub(crate) fn describe(kind: &EventKind) -> String {
-    if kind.is_client_event() { describe_client(kind) } else { describe_broker(kind) }
+pub(crate) fn describe(kind: &EventKind, name_of: MessageNames<'_>) -> String {
+    if kind.is_client_event() { describe_client(kind, name_of) } else { describe_broker(kind, name_of) }
 }
 
-fn describe_client(kind: &EventKind) -> String {
+fn describe_client(kind: &EventKind, name_of: MessageNames<'_>) -> String {
     use EventKind as K;
     match kind {
         K::MessagePublished { message, sequence, exchange, routing_key, attempt, text } => {
@@ -22,10 +22,15 @@ fn describe_client(kind: &EventKind) -> String {
             let again =
                 if *attempt == 0 { String::new() } else { format!(" again (attempt {})", u64::from(*attempt) + 1) };
             let body = text.0.as_ref().map_or(String::new(), |text| format!(": {}", truncate_text(&text.value)));
-            format!("publishes message {message} (its number {sequence}) to {target}{again}{body}")
+            format!(
+                "publishes message {message} (its number {sequence}) to {target}{again}{body}",
+                message = name_of(*message)
+            )
         }
-        K::MessageConfirmed { message } => format!("message {message} is confirmed"),
-        K::MessageSentUnconfirmed { message } => format!("message {message} is sent, without a confirm"),
+        K::MessageConfirmed { message } => format!("message {message} is confirmed", message = name_of(*message)),
+        K::MessageSentUnconfirmed { message } => {
+            format!("message {message} is sent, without a confirm", message = name_of(*message))
+        }
         K::PublishFailed { message, reason, will_retry } => {
             let reason = match reason {
                 PublishFailure::Nacked => "is nacked",
@@ -33,21 +38,30 @@ fn describe_client(kind: &EventKind) -> String {
                 PublishFailure::ConnectionLost => "has no confirm, and its channel is gone",
                 PublishFailure::BufferFull => "is not sent, because too many are waiting",
             };
-            format!("message {message} {reason}{}", if *will_retry { "; will publish it again" } else { "" })
+            format!(
+                "message {message} {reason}{}",
+                if *will_retry { "; will publish it again" } else { "" },
+                message = name_of(*message)
+            )
         }
         K::PublisherBlocked { blocked: true } => "is blocked by an alarm".into(),
         K::PublisherBlocked { blocked: false } => "is no longer blocked".into(),
         K::SubscriptionStarted { queue, broker } => format!("consumes {queue} through {broker}"),
         K::SubscriptionEnded { queue, reason } => format!("no longer consumes {queue}: {reason}"),
         K::MessageReceived { queue, message, delivery_tag, redelivered, delivery_count, deaths } => {
-            let mut text = format!("receives message {message} from {queue}, tag {delivery_tag}");
+            let mut text =
+                format!("receives message {message} from {queue}, tag {delivery_tag}", message = name_of(*message));
             text.extend(redelivered.then_some(", redelivered"));
             text.extend((*delivery_count > 0).then(|| format!(", x-delivery-count {delivery_count}")));
             text.extend((*deaths > 0).then(|| format!(", x-death count {deaths}")));
             text
         }
         K::MessageProcessed { queue, message, succeeded, .. } => {
-            format!("{} message {message} from {queue}", if *succeeded { "has processed" } else { "fails on" })
+            format!(
+                "{} message {message} from {queue}",
+                if *succeeded { "has processed" } else { "fails on" },
+                message = name_of(*message)
+            )
         }
         K::MessageSettled { queue, message, delivery_tag, outcome } => {
             let verb = match outcome {
@@ -55,9 +69,11 @@ fn describe_client(kind: &EventKind) -> String {
                 Settlement::Requeue => "requeues",
                 Settlement::Reject => "rejects",
             };
-            format!("{verb} message {message} from {queue}, tag {delivery_tag}")
+            format!("{verb} message {message} from {queue}, tag {delivery_tag}", message = name_of(*message))
         }
-        K::MessageDrained { queue, message } => format!("the final read finds message {message} in {queue}"),
+        K::MessageDrained { queue, message } => {
+            format!("the final read finds message {message} in {queue}", message = name_of(*message))
+        }
         K::QueueDrained { queue, outcome } => match outcome {
             DrainOutcome::Complete => format!("the final read has reached the end of {queue}"),
             DrainOutcome::Missing => format!("the final read finds no queue {queue}"),
@@ -67,7 +83,7 @@ fn describe_client(kind: &EventKind) -> String {
     }
 }
 
-fn describe_broker(kind: &EventKind) -> String {
+fn describe_broker(kind: &EventKind, name_of: MessageNames<'_>) -> String {
     use EventKind as K;
     match kind {
         K::AmqpException { peer, code, closes_connection, text } => {
@@ -100,17 +116,17 @@ fn describe_broker(kind: &EventKind) -> String {
         }
         K::ConsumerRemoved { queue, consumer } => format!("{queue} no longer has consumer {consumer}"),
         K::MessageEnqueued { queue, entry, message, .. } => {
-            format!("{queue} enqueues message {message} as entry {entry}")
+            format!("{queue} enqueues message {message} as entry {entry}", message = name_of(*message))
         }
         K::MessageAssigned { queue, message, consumer: 0, .. } => {
-            format!("{queue} gives message {message} to basic.get")
+            format!("{queue} gives message {message} to basic.get", message = name_of(*message))
         }
         K::MessageAssigned { queue, message, consumer, .. } => {
-            format!("{queue} gives message {message} to consumer {consumer}")
+            format!("{queue} gives message {message} to consumer {consumer}", message = name_of(*message))
         }
         K::MessageRequeued { queue, message, by_consumer, .. } => {
             let reason = if *by_consumer { "its consumer gave it back" } else { "its consumer is gone" };
-            format!("{queue} requeues message {message}: {reason}")
+            format!("{queue} requeues message {message}: {reason}", message = name_of(*message))
         }
         K::MessageRemoved { queue, message, reason, dead_letter, .. } => {
             let verb = match dead_letter {
@@ -119,14 +135,18 @@ fn describe_broker(kind: &EventKind) -> String {
                 DeadLetter::AtMostOnce => "dead-letters",
                 DeadLetter::AtLeastOnce => "dead-letters and holds",
             };
-            format!("{queue} {verb} message {message}: {}", removal_label(*reason))
+            format!("{queue} {verb} message {message}: {}", removal_label(*reason), message = name_of(*message))
         }
         K::DeadLetterReleased { queue, message, .. } => {
-            format!("{queue} releases dead letter {message}: it is confirmed")
+            format!("{queue} releases dead letter {message}: it is confirmed", message = name_of(*message))
         }
         K::MessageRefused { queue, message, reason, is_dead_letter } => {
             let noun = if *is_dead_letter { "dead letter" } else { "message" };
-            format!("{noun} {message} for {} is not enqueued: {reason}", target_label(*queue))
+            format!(
+                "{noun} {message} for {} is not enqueued: {reason}",
+                target_label(*queue),
+                message = name_of(*message)
+            )
         }
         K::RaftRoleChanged { name, role, term, last_index, last_term, .. } => {
             format!("{name}: {} in term {term}; last entry {last_index} of term {last_term}", role_label(*role))
@@ -166,13 +186,16 @@ fn describe_broker(kind: &EventKind) -> String {
         K::PrimaryChanged { is_primary: true } => "becomes the primary".into(),
         K::PrimaryChanged { is_primary: false } => "is no longer the primary".into(),
         K::MessageAbandoned { queue, message, action: trace::Abandonment::Skipped, .. } => {
-            format!("gives up on message {message} of {queue}, and skips it")
+            format!("gives up on message {message} of {queue}, and skips it", message = name_of(*message))
         }
         K::MessageAbandoned { queue, message, to, .. } => {
-            format!("gives up on message {message} of {queue}, which it has copied to {to}")
+            format!(
+                "gives up on message {message} of {queue}, which it has copied to {to}",
+                message = name_of(*message)
+            )
         }
         K::DuplicateSuppressed { queue, message, by } => {
-            format!("{queue}: suppresses a duplicate of message {message} ({by})")
+            format!("{queue}: suppresses a duplicate of message {message} ({by})", message = name_of(*message))
         }
         _ => unreachable!("{} is not an event of a queue broker", kind.name()),
     }

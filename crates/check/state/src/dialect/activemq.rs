@@ -7,7 +7,9 @@ use crate::describe::{activemq, describe_in_common_words};
 
 pub(super) static DIALECT: Dialect = Dialect {
     is_own_event,
-    describe: |kind| activemq::describe(kind).unwrap_or_else(|| describe_in_common_words(kind)),
+    describe: |kind, name_of| {
+        activemq::describe(kind, name_of).unwrap_or_else(|| describe_in_common_words(kind, name_of))
+    },
     address_setting: "brokers",
     wait_settings: &["brokers", "memoryUsage.limit", "on_failure", "prefetch"],
     diagnose_start: |_, _, _| None,

@@ -7,6 +7,7 @@ mod rabbitmq;
 use plan::{Plan, System};
 use trace::{Event, EventKind};
 
+use crate::describe::{MessageNames, by_id};
 use crate::fold::ClusterState;
 use crate::obstacles::{Diagnosis, StopTimes};
 
@@ -15,7 +16,7 @@ pub(crate) struct Dialect {
     /// Whether no other system records this event.
     pub is_own_event: fn(&EventKind) -> bool,
     /// Describes an event in one line, without its time or node.
-    pub describe: fn(&EventKind) -> String,
+    pub describe: fn(&EventKind, MessageNames<'_>) -> String,
     /// The setting or key that lists the brokers to which a client first connects.
     pub address_setting: &'static str,
     /// All settings that the diagnosis of a wait can name.
@@ -36,7 +37,12 @@ impl Dialect {
 
 /// Describes an event in one line, without its time or node. RabbitMQ and ActiveMQ share most kinds of event, but not the words.
 pub fn describe(system: System, kind: &EventKind) -> String {
-    (Dialect::of(system).describe)(kind)
+    describe_with_names(system, kind, &by_id)
+}
+
+/// As [`describe`], with the name that `name_of` gives in place of the id of a queue's message.
+pub fn describe_with_names(system: System, kind: &EventKind, name_of: &dyn Fn(u64) -> String) -> String {
+    (Dialect::of(system).describe)(kind, name_of)
 }
 
 /// The system whose brokers recorded these events. Without brokers' events, ActiveMQ looks like RabbitMQ; the plan knows better.

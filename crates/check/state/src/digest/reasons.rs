@@ -58,7 +58,12 @@ impl BrokerReasons {
 
 /// Returns the key and the text of a line. Errors that differ only in numbers, such as a delivery tag, share a line.
 fn describe_close(closed: &str, error: &dyn std::fmt::Display, reason: &str) -> (String, String) {
-    let first_sentence = reason.split_once(". ").map_or(reason, |(first, _)| first);
-    let text = format!("{closed} closed by the broker with {error}: {first_sentence}");
+    let text = format!("{closed} closed by the broker with {error}: {}", first_sentence(reason));
     (text.replace(|it: char| it.is_ascii_digit(), ""), text)
+}
+
+/// The start of a text that a broker sent to its client: `reply-text` of AMQP 0-9-1, or an error's `description` of AMQP 1.0.
+/// These are in the words of RabbitMQ and ActiveMQ, which a simulated broker repeats, and the protocols give them no parts.
+fn first_sentence(wire_text: &str) -> &str {
+    wire_text.split_once(". ").map_or(wire_text, |(first, _)| first)
 }

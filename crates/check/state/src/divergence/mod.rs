@@ -15,7 +15,7 @@ mod queue;
 use sorted::Map;
 use trace::{Event, EventKind};
 
-use crate::describe::describe_in_common_words;
+use crate::describe::{by_id, describe_in_common_words};
 
 /// One of the two traces at the point of divergence.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -118,7 +118,7 @@ pub fn story_divergence<'a>(left: &'a [Event], right: &'a [Event]) -> Option<Sto
 fn story(events: &[Event]) -> Map<String, Vec<(String, &Event)>> {
     let mut story: Map<String, Vec<(String, &Event)>> = Map::new();
     for event in events {
-        let described = |subject: String| Some((subject, describe_in_common_words(&event.kind)));
+        let described = |subject: String| Some((subject, describe_in_common_words(&event.kind, &by_id)));
         let entry = match &event.kind {
             EventKind::FaultBegan { .. } | EventKind::FaultEnded { .. } | EventKind::FaultWithoutEffect { .. } => {
                 described("faults".into())

@@ -12,22 +12,12 @@ const RULE: &str = "no-effect";
 pub(super) fn findings(messages: &[Message]) -> Vec<Finding> {
     let mut groups: BTreeMap<String, Vec<&Message>> = BTreeMap::new();
     for message in messages {
-        groups.entry(format!("{RULE}/{}", subject(&message.text))).or_default().push(message);
+        let id = message.subject.as_ref().map_or(RULE.to_owned(), |subject| format!("{RULE}/{subject}"));
+        groups.entry(id).or_default().push(message);
     }
     let mut findings: Vec<Finding> = groups.into_iter().filter_map(|(id, lines)| finding(id, lines)).collect();
     findings.sort_by(|a, b| a.location.cmp(&b.location));
     findings
-}
-
-/// The first name that a text quotes, or else its first words. A name outlasts a change of the wording.
-fn subject(text: &str) -> String {
-    match text.split('`').nth(1) {
-        Some(name) => name.split_whitespace().collect::<Vec<_>>().join("-"),
-        None => {
-            let words = text.split(|c: char| !c.is_alphabetic()).filter(|word| !word.is_empty());
-            words.take(6).collect::<Vec<_>>().join("-").to_lowercase()
-        }
-    }
 }
 
 fn finding(id: String, mut lines: Vec<&Message>) -> Option<Finding> {

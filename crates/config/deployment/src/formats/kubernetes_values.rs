@@ -152,7 +152,11 @@ pub(crate) fn report_duplicates(map: &yaml::Node, ineffective: &mut Vec<Message>
         if !std::ptr::eq(entry, last) && (entry.node.text().is_none() || entry.node.text() != last.node.text()) {
             let text =
                 format!("{} has no effect here, because line {} replaces it", quote(&entry.key), last.location.line);
-            ineffective.push(Message::new(entry.location.clone(), text).help("merge the two entries into one"));
+            ineffective.push(
+                Message::new(entry.location.clone(), text)
+                    .about(entry.key.escape_debug())
+                    .help("merge the two entries into one"),
+            );
         }
     }
 }

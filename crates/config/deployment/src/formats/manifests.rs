@@ -75,9 +75,11 @@ pub(crate) fn read(files: &[File<'_>], reader: &mut Reader<'_>) -> Result<BTreeS
         for (object, replacement) in with_replacements(file.yaml()?) {
             if let Some(last) = replacement.filter(|last| taken.contains(&ObjectId::of(last))) {
                 let text = format!("this object is defined again at {}, which replaces it", last.location);
-                reader
-                    .ineffective
-                    .push(Message::new(object.location.clone(), text).help("remove or rename one of the two"));
+                reader.ineffective.push(
+                    Message::new(object.location.clone(), text)
+                        .about("this-object-is-defined-again-at")
+                        .help("remove or rename one of the two"),
+                );
             }
         }
         for object in objects(file.yaml()?).filter(|object| !taken.contains(&ObjectId::of(object))) {

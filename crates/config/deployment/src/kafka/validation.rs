@@ -107,7 +107,8 @@ impl Validator {
                 Some(_) if is_real => self.warnings.insert(line, warning),
                 Some(help) => {
                     let text = format!("`{}` has no effect on a {}", name.escape_debug(), scope.name());
-                    self.ineffective.insert(line, Message::new(location.clone(), text).help(help))
+                    self.ineffective
+                        .insert(line, Message::new(location.clone(), text).about(name.escape_debug()).help(help))
                 }
                 None => self.warnings.insert(line, Message { help: problem.help.clone(), ..warning }),
             };

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Binding, Exchange, Queue, Topology};
-use crate::Message;
+use crate::{Location, Message};
 
 /// A virtual host and a name in it.
 type Name<'a> = (&'a str, &'a str);
@@ -32,7 +32,7 @@ pub(super) fn resolve(topology: &Topology, queues: &mut [Queue]) -> Vec<Message>
         match (*known.entry((name, key)).or_insert_with(|| routes.target(name, key)), exchange.origin.location()) {
             (Some(target), _) if target != index => targets.push((index, target)),
             (None, Some(location)) => {
-                messages.entry(location).or_insert_with(|| routes.explain(name, &queue.label));
+                messages.entry(location).or_insert_with(|| routes.explain(location, name, &queue.label));
             }
             _ => {}
         }
@@ -45,12 +45,13 @@ pub(super) fn resolve(topology: &Topology, queues: &mut [Queue]) -> Vec<Message>
             && routes.exchanges.contains_key(&name)
             && routes.target(name, None).is_none()
         {
-            messages.entry(location).or_insert_with(|| routes.explain(name, &format!("the policy {}", policy.name)));
+            messages
+                .entry(location)
+                .or_insert_with(|| routes.explain(location, name, &format!("the policy {}", policy.name)));
         }
     }
     let help = "declare a queue for dead letters and bind it to the exchange, unless an application does";
-    let message = |(location, text): (&crate::Location, String)| Message::new(location.clone(), text).help(help);
-    let messages = messages.into_iter().map(message).collect();
+    let messages = messages.into_values().map(|message| message.help(help)).collect();
 
     let dead_letter_exchanges: BTreeSet<Name<'_>> = known.into_keys().map(|(name, _)| name).collect();
     let published_to: BTreeSet<usize> = (topology.bindings.iter())
@@ -101,7 +102,7 @@ impl<'a> Routes<'a> {
     }
 
     /// The reason why the dead letters of `owner` reach no queue.
-    fn explain(&self, name: Name<'a>, owner: &str) -> String {
+    fn explain(&self, location: &Location, name: Name<'a>, owner: &str) -> Message {
         let exchange = name.1;
         let reason = if exchange.is_empty() {
             "their routing key names no queue".to_owned()
@@ -112,7 +113,8 @@ impl<'a> Routes<'a> {
         } else {
             format!("the exchange {exchange} has no binding")
         };
-        format!("the dead letters of {owner} are dropped, because {reason}")
+        let text = format!("the dead letters of {owner} are dropped, because {reason}");
+        Message::new(location.clone(), text).about_words(&["the dead letters of", owner, "are dropped"])
     }
 }
 

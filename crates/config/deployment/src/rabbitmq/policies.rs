@@ -132,6 +132,7 @@ pub(super) fn report(index: &Index, queues: &[Queue], has_mirrors: bool, remarks
         match mirroring {
             Some(location) if !has_mirrors => remarks.ineffective.push(
                 Message::new(location.clone(), "ha-mode has no effect, because RabbitMQ 4.0 removed mirrored queues")
+                    .about("ha-mode-has-no-effect-because")
                     .help("remove the ha- keys, and declare the queues with \"x-queue-type\": \"quorum\""),
             ),
             _ if !applied.contains(&policy.id()) => remarks.ineffective.extend(unsupported.remove(&policy.id())),
@@ -206,13 +207,16 @@ fn merge(policy: &Policy, queue: &mut Queue, has_mirrors: bool) {
 fn unsupported_message(policy: &Policy, key: &str, queue: &Queue) -> Message {
     let (name, kind, label) = (&policy.name, queue.kind.value.name(), &queue.label);
     let text = format!("the policy {name} has no effect on {label}, because a {kind} queue does not support {key}");
-    Message::new(policy.location.clone(), text).help(format!("remove {key}: one such key disables the whole policy"))
+    Message::new(policy.location.clone(), text)
+        .about_words(&["the policy", name, "has no effect on"])
+        .help(format!("remove {key}: one such key disables the whole policy"))
 }
 
 fn overridden_message(policy: &Policy, winner: &Policy, key: &str, queue: &Queue) -> Message {
     let (name, winner, label) = (&policy.name, &winner.name, &queue.label);
     let text = format!("the policy {name} has no effect on {label}, because the policy {winner} has a higher priority");
     Message::new(policy.location.clone(), text)
+        .about_words(&["the policy", name, "has no effect on"])
         .help(format!("policies are not merged, so {label} has no {key}; put all its keys into one policy"))
 }
 

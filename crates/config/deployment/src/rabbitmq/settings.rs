@@ -43,7 +43,7 @@ pub(super) fn remove_unknown(all: &mut Settings, version: &str, remarks: &mut Re
         if let Some(location) = all.entries.remove(name).and_then(|entry| entry.origin.location().cloned()) {
             let text =
                 format!("`{name}` is no setting of RabbitMQ {version}, which does not start with an unknown one");
-            remarks.ineffective.push(Message::new(location, text).help(help));
+            remarks.ineffective.push(Message::new(location, text).about(name).help(help));
         }
     }
 }

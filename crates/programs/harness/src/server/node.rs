@@ -234,10 +234,14 @@ impl ServerNode {
     }
 
     fn not_ready(&self, run: &RunContext, reason: &str) -> Failure {
-        let details = describe_obstacles(&run.programs().log.borrow(), &self.server.name) + &self.quote_output();
+        let obstacles = describe_obstacles(&run.programs().log.borrow(), &self.server.name);
+        let output = self.quote_output();
         match self.node.has_been_ready.get() {
-            true => self.failure("not-recovered", Severity::Violation, format!("did not recover: {reason}{details}")),
-            false => self.failure("not-ready", Severity::Error, format!("did not start: {reason}{details}")),
+            true => {
+                let headline = format!("server `{}` did not recover: {reason}{obstacles}", self.server.name);
+                Failure::violation("not-recovered", headline, &output)
+            }
+            false => self.failure("not-ready", Severity::Error, format!("did not start: {reason}{obstacles}{output}")),
         }
     }
 

@@ -148,6 +148,8 @@ pub enum Abort {
         event: EventId,
         /// The kind of violation, as its signature names it.
         problem: &'static str,
+        /// The start of the message.
+        headline: String,
         /// The violation as a sentence.
         message: String,
     },
@@ -164,12 +166,13 @@ impl Abort {
 
     /// The finding of a violation, in a run that ends at `at`.
     pub(crate) fn finding(&self, at: u64) -> Option<Finding> {
-        let Abort::Violation { node, event, problem, message } = self else {
+        let Abort::Violation { node, event, problem, headline, message } = self else {
             return None;
         };
         let service = service_of(*node);
         let signature = format!("{}/{problem}/{service}", Program::SLUG);
-        Some(Finding::new(Program::SLUG, signature, message.clone(), *event, at))
+        let finding = Finding::new(Program::SLUG, signature, message.clone(), *event, at);
+        Some(Finding { headline: Some(headline.clone()), ..finding })
     }
 }
 

@@ -29,13 +29,15 @@ fn an_aborted_recording_is_an_error_with_the_reason_of_the_abort() {
 #[test]
 fn a_finding_fails_the_check_of_its_service() {
     let (node, event) = (trace::Name::new("api-1"), trace::EventId::ROOT);
-    let exit = Abort::Violation { node, event, problem: "exit", message: "api-1 exited".into() };
+    let (headline, message) = ("api-1 exited".into(), "api-1 exited. Its last lines: \"no\"".into());
+    let exit = Abort::Violation { node, event, problem: "exit", headline, message };
     let record = conclude_with(|recording| recording.results.findings.extend(exit.finding(0)));
     let check = record.checks.decisive().unwrap();
     assert_eq!(
         (record.conclusion(), check.kind, check.subject.as_str()),
         (Conclusion::Fail, CheckKind::Service, "api")
     );
+    assert_eq!(record.violations[0].headline.as_deref(), Some("api-1 exited"));
 }
 
 #[test]

@@ -244,7 +244,7 @@ impl Judge {
         folds.user_services.observe(event);
         if let EventKind::NodePanicked { message } = &event.kind {
             let group = event.node.as_str().trim_end_matches(|c: char| c.is_ascii_digit() || c == '-');
-            let signature = format!("panic/{group}/{}", file_of(message.as_str()));
+            let signature = format!("panic/{group}/{}", host::panic_file(message.as_str()));
             findings.push(Finding::new(
                 "panic",
                 signature,
@@ -331,29 +331,4 @@ impl Judge {
 /// Whether time alone may change a condition's truth.
 fn measures_time(condition: &Condition) -> bool {
     condition.comparisons().iter().any(|comparison| comparison.function.unit == Unit::Duration)
-}
-
-/// Extracts the file from a panic message of the form `MESSAGE at FILE:LINE`. Drops the line, which changes with edits,
-/// and the path above the crate's folder, which differs between machines.
-fn file_of(message: &str) -> &str {
-    let location = message.rsplit_once(" at ").map_or(message, |(_, location)| location);
-    let file = location.rsplit_once(':').map_or(location, |(file, _)| file);
-    let folder = file.rfind("/src/").and_then(|end| file[..end].rfind('/'));
-    folder.map_or(file, |before| &file[before + 1..])
-}
-
-#[cfg(test)]
-mod tests {
-    use super::file_of;
-
-    #[test]
-    fn panic_file_omits_the_line_and_the_path_above_the_crate() {
-        for (message, file) in [
-            ("index out of range at crates/brokers/kafka/broker/src/fetcher.rs:381", "broker/src/fetcher.rs"),
-            ("stuck at 7 at /registry/src/index-1/tokio-1.4/src/task/mod.rs:9", "tokio-1.4/src/task/mod.rs"),
-            ("no reason at an unknown place", "an unknown place"),
-        ] {
-            assert_eq!(file_of(message), file);
-        }
-    }
 }

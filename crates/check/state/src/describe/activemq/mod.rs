@@ -4,15 +4,15 @@ mod labels;
 
 use trace::{DeadLetter, EventKind, Name, PublishFailure, RemovalReason, Settlement};
 
-use crate::describe::truncate_text;
+use crate::describe::{MessageNames, truncate_text};
 pub use labels::limit_name;
 
 /// Returns `None` if the general description fits.
-pub(crate) fn describe(kind: &EventKind) -> Option<String> {
-    if kind.is_client_event() { describe_client(kind) } else { describe_broker(kind) }
+pub(crate) fn describe(kind: &EventKind, name_of: MessageNames<'_>) -> Option<String> {
+    if kind.is_client_event() { describe_client(kind, name_of) } else { describe_broker(kind, name_of) }
 }
 
-fn describe_client(kind: &EventKind) -> Option<String> {
+fn describe_client(kind: &EventKind, name_of: MessageNames<'_>) -> Option<String> {
     use EventKind as K;
     Some(match kind {
         K::MessagePublished { message, sequence, exchange, routing_key, attempt, text } => {
@@ -23,21 +23,30 @@ fn describe_client(kind: &EventKind) -> Option<String> {
             let again =
                 if *attempt == 0 { String::new() } else { format!(" again (attempt {})", u64::from(*attempt) + 1) };
             let body = text.0.as_ref().map_or(String::new(), |text| format!(": {}", truncate_text(&text.value)));
-            format!("sends message {message} (its number {sequence}) to {target}{again}{body}")
+            format!(
+                "sends message {message} (its number {sequence}) to {target}{again}{body}",
+                message = name_of(*message)
+            )
         }
-        K::MessageConfirmed { message } => format!("message {message} is accepted"),
-        K::MessageSentUnconfirmed { message } => format!("message {message} is sent, without waiting for a response"),
+        K::MessageConfirmed { message } => format!("message {message} is accepted", message = name_of(*message)),
+        K::MessageSentUnconfirmed { message } => {
+            format!("message {message} is sent, without waiting for a response", message = name_of(*message))
+        }
         K::PublishFailed { message, reason, will_retry } => {
             let reason = match reason {
                 PublishFailure::Nacked | PublishFailure::Returned => "is rejected by the broker",
                 PublishFailure::ConnectionLost => "has no response, and its connection is gone",
                 PublishFailure::BufferFull => "is not sent, because too many are waiting",
             };
-            format!("message {message} {reason}{}", if *will_retry { "; will send it again" } else { "" })
+            format!(
+                "message {message} {reason}{}",
+                if *will_retry { "; will send it again" } else { "" },
+                message = name_of(*message)
+            )
         }
         K::PublisherBlocked { blocked: true } => "is blocked by producer flow control".into(),
         K::MessageReceived { queue, message, redelivered, delivery_count, .. } => {
-            let mut text = format!("receives message {message} from {queue}");
+            let mut text = format!("receives message {message} from {queue}", message = name_of(*message));
             text.extend(redelivered.then_some(", redelivered"));
             text.extend((*delivery_count > 0).then(|| format!(", delivery-count {delivery_count}")));
             text
@@ -48,13 +57,13 @@ fn describe_client(kind: &EventKind) -> Option<String> {
                 Settlement::Requeue => "gives back",
                 Settlement::Reject => "rejects",
             };
-            format!("{verb} message {message} from {queue}")
+            format!("{verb} message {message} from {queue}", message = name_of(*message))
         }
         _ => return None,
     })
 }
 
-fn describe_broker(kind: &EventKind) -> Option<String> {
+fn describe_broker(kind: &EventKind, name_of: MessageNames<'_>) -> Option<String> {
     use EventKind as K;
     Some(match kind {
         K::QueueDeclared { queue, durable: true, .. } => format!("opens {queue}"),
@@ -73,13 +82,21 @@ fn describe_broker(kind: &EventKind) -> Option<String> {
         }
         K::MessageRemoved { queue, message, reason, dead_letter, .. } if *reason != RemovalReason::Acked => {
             match dead_letter {
-                DeadLetter::No => format!("{queue} drops message {message}: {}", removal_label(*reason)),
-                _ => format!("{queue} moves message {message} to ActiveMQ.DLQ: {}", removal_label(*reason)),
+                DeadLetter::No => {
+                    format!("{queue} drops message {message}: {}", removal_label(*reason), message = name_of(*message))
+                }
+                _ => format!(
+                    "{queue} moves message {message} to ActiveMQ.DLQ: {}",
+                    removal_label(*reason),
+                    message = name_of(*message)
+                ),
             }
         }
         K::MessageRefused { queue, message, reason, .. } => match reason.as_str() {
-            "unroutable" => format!("message {message} for {queue} reaches no queue or subscription"),
-            _ => format!("rejects message {message} for {queue}: there is no space"),
+            "unroutable" => {
+                format!("message {message} for {queue} reaches no queue or subscription", message = name_of(*message))
+            }
+            _ => format!("rejects message {message} for {queue}: there is no space", message = name_of(*message)),
         },
         K::AlarmChanged { resource, active: true } => format!("has reached {}", limit_label(*resource)),
         K::AlarmChanged { resource, active: false } => format!("is below {} again", limit_label(*resource)),

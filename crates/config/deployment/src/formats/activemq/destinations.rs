@@ -18,7 +18,7 @@ pub(super) fn read(broker: &Element, part: &mut Part, values: &mut Values<'_>) -
             // `name` only names the bean.
             let Some(attribute) = element.attribute("physicalName") else {
                 let text = format!("a `{kind}` without physicalName declares nothing");
-                values.no_effect(&element.location, text, "write physicalName=\"NAME\"");
+                values.no_effect(&element.location, kind, text, "write physicalName=\"NAME\"");
                 continue;
             };
             part.destinations.extend(names(attribute, is_topic).map(|name| (name, element.location.clone())));
@@ -104,7 +104,12 @@ fn read_policy(entry: &Element, map: &mut PolicyMap, part: &mut Part, values: &m
             values.warn(location, "ActiveMQ applies this policy to only one of its queue and its topic")
         }
         [false, false, false, false] => {
-            values.no_effect(location, "this `policyEntry` names no destination", "write queue=\">\" or topic=\">\"");
+            values.no_effect(
+                location,
+                "policyEntry",
+                "this `policyEntry` names no destination",
+                "write queue=\">\" or topic=\">\"",
+            );
         }
         _ => {}
     }
@@ -112,7 +117,7 @@ fn read_policy(entry: &Element, map: &mut PolicyMap, part: &mut Part, values: &m
     for name in patterns(entry) {
         if name.text.split('.').any(|segment| segment.len() > 1 && segment.contains(['*', '>'])) {
             let text = format!("`{}` has no wildcard, because a wildcard is a whole segment of a name", name.text);
-            values.no_effect(location, text, "write PREFIX.> or PREFIX.*");
+            values.no_effect(location, &name.text, text, "write PREFIX.> or PREFIX.*");
             continue;
         }
         if map.entries.contains_key(&name) {
@@ -126,7 +131,7 @@ fn read_policy(entry: &Element, map: &mut PolicyMap, part: &mut Part, values: &m
     for (name, own, other) in only_for {
         let is_misplaced = entry.attribute(other).is_some() && entry.attribute(own).is_none();
         for element in entry.select(&[name]).into_iter().filter(|_| is_misplaced) {
-            values.no_effect(&element.location, format!("`{name}` applies only to a {own}"), "remove it");
+            values.no_effect(&element.location, name, format!("`{name}` applies only to a {own}"), "remove it");
         }
     }
     Ok(())

@@ -156,7 +156,7 @@ pub(super) fn check_siblings(root: &Element, broker: &Element, values: &mut Valu
     let is_setting = |it: &&Element| contains(RULES[0].read, &it.name) && it.attribute("id").is_none();
     for element in root.children.iter().filter(is_setting).filter(|_| root.range != broker.range) {
         let text = format!("`{}` is outside the broker, which does not use it", element.name);
-        values.no_effect(&element.location, text, "move it into <broker>");
+        values.no_effect(&element.location, &element.name, text, "move it into <broker>");
     }
 }
 
@@ -179,5 +179,5 @@ fn report(rule: &Rule, parent: &Element, name: &str, location: &Location, values
         }
     };
     let text = format!("<{}> has no `{name}`, so it has no effect, and the broker may refuse to start", parent.name);
-    values.no_effect(location, text, help);
+    values.no_effect(location, name, text, help);
 }

@@ -22,7 +22,7 @@ pub(super) fn read(root: &Element, broker: &Element, part: &mut Part, values: &m
         part.no_standby = Some(Message::new(attribute.location.clone(), text));
         if let Some(adapter) = adapter.filter(|it| it.name != "memoryPersistenceAdapter") {
             let text = "the `persistenceAdapter` is ignored, because the broker has persistent=\"false\"";
-            values.no_effect(&adapter.location, text, "write persistent=\"true\"");
+            values.no_effect(&adapter.location, "persistenceAdapter", text, "write persistent=\"true\"");
         }
     }
     if let Some(adapter) = adapter {
@@ -62,7 +62,7 @@ fn read_kahadb(adapter: &Element, part: &mut Part, values: &mut Values<'_>) -> R
         // The interval beside an explicit strategy is harmless, and is left over when that strategy is corrected.
         if let Some(interval) = journal.attribute("journalDiskSyncInterval").filter(|_| strategy.is_none()) {
             let text = "`journalDiskSyncInterval` applies only with journalDiskSyncStrategy=\"periodic\"";
-            values.no_effect(&interval.location, text, "remove it: each message is synced");
+            values.no_effect(&interval.location, "journalDiskSyncInterval", text, "remove it: each message is synced");
         }
     }
     Ok(Store::KahaDb)

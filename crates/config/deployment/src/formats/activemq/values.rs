@@ -23,8 +23,8 @@ impl Values<'_> {
         self.warnings.push(Message::new(location.clone(), text));
     }
 
-    pub fn no_effect(&mut self, location: &Location, text: impl Into<String>, help: impl Into<String>) {
-        self.ineffective.push(Message::new(location.clone(), text).help(help));
+    pub fn no_effect(&mut self, location: &Location, subject: &str, text: impl Into<String>, help: impl Into<String>) {
+        self.ineffective.push(Message::new(location.clone(), text).about(subject).help(help));
     }
 
     /// The attribute `name`, if it is a switch in the position `expected`.

@@ -135,9 +135,11 @@ fn configuration(
             source::load(&file, "unused activemq.xml", &mount.location, reader)?;
         }
         let text = format!("the broker does not read this mount, but the image's own `{FILE_NAME}`");
-        reader
-            .ineffective
-            .push(Message::new(mount.location.clone(), text).help(format!("mount the file at {}", path.display())));
+        reader.ineffective.push(
+            Message::new(mount.location.clone(), text)
+                .about(FILE_NAME)
+                .help(format!("mount the file at {}", path.display())),
+        );
     }
     Ok(None)
 }
@@ -164,7 +166,9 @@ fn storage(
     for (target, mount) in &service.mounts.by_target {
         if is_for_data(target) && identity(&mount.source, target).is_some() {
             let text = format!("this volume does not keep the data, which is written to {}", directory.display());
-            reader.ineffective.push(Message::new(mount.location.clone(), text).help(&template));
+            reader
+                .ineffective
+                .push(Message::new(mount.location.clone(), text).about(Message::UNUSED_VOLUME).help(&template));
         }
     }
     let operations = volumes.persist(directory, point, &[service]).filter(|_| is_in_data);

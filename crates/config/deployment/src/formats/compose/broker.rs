@@ -129,9 +129,9 @@ fn report_ignored_file(container: &Container, image: &Image, reader: &mut Reader
     }
     let help =
         image.settings_files.first().map_or("set its values as variables".to_owned(), |it| format!("mount it at {it}"));
-    reader
-        .ineffective
-        .push(message(format!("{} takes no settings from a file at this path", image.owner())).help(help));
+    let owner = image.owner();
+    let message = message(format!("{owner} takes no settings from a file at this path"));
+    reader.ineffective.push(message.about_words(&[&owner, "takes no settings from"]).help(help));
 }
 
 /// Reports the variables that `cause` switches off.
@@ -147,7 +147,11 @@ fn report_ignored_environment(
         if !container.commands.variables.contains(name) && settings.value(&setting) != Some(&variable.text.value) {
             let text = format!("{name} has no effect, because {cause} switches the image's variables off");
             let help = format!("set {setting} where the other settings are");
-            reader.ineffective.push(Message::new(variable.text.location.clone(), text).help(help));
+            reader.ineffective.push(
+                Message::new(variable.text.location.clone(), text)
+                    .about_words(&[name, "has no effect because", cause])
+                    .help(help),
+            );
         }
     }
 }

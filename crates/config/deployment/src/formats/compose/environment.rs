@@ -34,7 +34,10 @@ pub(super) fn apply(service: &Service, image: &Image, settings: &mut Settings) -
 pub(super) fn misnamed(service: &Service, image: &Image, settings: &Settings) -> Vec<Message> {
     let owner = image.owner();
     let check = |(name, variable): (&String, &Variable)| {
-        let ignored = || Message::new(variable.text.location.clone(), format!("{owner} ignores {name}"));
+        let ignored = || {
+            Message::new(variable.text.location.clone(), format!("{owner} ignores {name}"))
+                .about_words(&[&owner, "ignores", name])
+        };
         if name == CREATE_TOPICS && !matches!(image.vendor, Vendor::Wurstmeister | Vendor::Unknown) {
             return Some(ignored().help("create the topics with kafka-topics --create in another service"));
         }

@@ -220,7 +220,11 @@ impl<'a> Disk<'a> {
         reader.warnings.extend(mounts.unknown.iter().cloned());
         if let (Backing::Volume, Some(mount)) = self.volumes.backing(&self.directory) {
             let text = "this volume does not keep the data, because each new container has a new node name";
-            reader.ineffective.push(Message::new(mount.location.clone(), text).help("give the service a `hostname`"));
+            reader.ineffective.push(
+                Message::new(mount.location.clone(), text)
+                    .about(Message::UNUSED_VOLUME)
+                    .help("give the service a `hostname`"),
+            );
             return;
         }
         for (target, mount) in mounts.by_target.iter().filter(|(target, _)| !target.starts_with("/etc")) {
@@ -230,7 +234,9 @@ impl<'a> Disk<'a> {
                 let text =
                     format!("this volume does not keep the data, which is written to {}", self.directory.display());
                 let help = format!("mount it at {}", self.mount_point().display());
-                reader.ineffective.push(Message::new(mount.location.clone(), text).help(help));
+                reader
+                    .ineffective
+                    .push(Message::new(mount.location.clone(), text).about(Message::UNUSED_VOLUME).help(help));
             }
         }
     }

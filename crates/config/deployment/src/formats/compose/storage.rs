@@ -59,7 +59,7 @@ impl<'a> Disks<'a> {
         reader.warnings.extend(self.volumes.service.mounts.unknown.iter().cloned());
         reader.ineffective.extend(self.unused_volumes().map(|mount| {
             let text = format!("this volume does not keep the data, which is written to {}", directory.display());
-            Message::new(mount.location.clone(), text).help(&site.template)
+            Message::new(mount.location.clone(), text).about(Message::UNUSED_VOLUME).help(&site.template)
         }));
         storage.with_site(Some(site))
     }

@@ -56,7 +56,7 @@ pub(super) fn read(topic: &Object<'_>, reader: &mut Reader<'_>) -> Result<PartTo
             _ => continue,
         };
         let text = format!("{} has no effect in a KafkaTopic of Confluent", quote(&entry.key));
-        reader.ineffective.push(Message::new(entry.location.clone(), text).help(help));
+        reader.ineffective.push(Message::new(entry.location.clone(), text).about(entry.key.escape_debug()).help(help));
     }
     let count = |key: &str| topic.node.get("spec").map_or(Ok(None), |spec| Syntax::Yaml.count_in(spec, key));
     let settings = match topic.find(&["spec", "configs"]) {

@@ -101,7 +101,7 @@ pub(super) fn read(values: &Values, ineffective: &mut Vec<Message>) -> Result<Se
             let text =
                 format!("{} has no effect, because Bitnami's image reads settings only from `KAFKA_CFG_`", quote(name));
             let help = format!("write {}", quote(&name.replacen("KAFKA_", "KAFKA_CFG_", 1)));
-            ineffective.push(Message::new(entry.location.clone(), text).help(help));
+            ineffective.push(Message::new(entry.location.clone(), text).about(name.escape_debug()).help(help));
         } else if let Some((value, text)) = item.entry("value").and_then(|value| Some((value, value.node.text()?))) {
             // Kubernetes accepts only text as a variable's value.
             let value = Syntax::QuotedYaml.sourced(text.to_owned(), value, false);

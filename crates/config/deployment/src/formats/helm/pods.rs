@@ -126,7 +126,9 @@ fn read_role(
                 values.name(&[key, "replicaCount"])
             );
             let help = format!("move the settings to `{}`, which applies to all pods", values.name(&[name]));
-            reader.ineffective.push(Message::new(entry.location.clone(), text).help(help));
+            reader
+                .ineffective
+                .push(Message::new(entry.location.clone(), text).about(values.name(&[key, name])).help(help));
         }
         return Ok(None);
     }

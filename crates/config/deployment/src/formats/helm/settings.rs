@@ -60,7 +60,9 @@ pub(super) fn read(
                 "this has no effect, because `{}` ({}) replaces the whole configuration",
                 replacement.key, replacement.location
             );
-            reader.ineffective.push(Message::new(entry.location.clone(), text).help("move the settings there"));
+            reader.ineffective.push(
+                Message::new(entry.location.clone(), text).about(&replacement.key).help("move the settings there"),
+            );
         }
     }
     if generation != Generation::Environment {

@@ -47,11 +47,11 @@ pub(super) fn report(values: &Values, chart: &Chart, ineffective: &mut Vec<Messa
                     quote(variable.entry.node.text().unwrap_or_default()),
                     chart.title()
                 );
-                ineffective.push(Message::new(variable.entry.location.clone(), text).help(advice(
-                    values,
-                    chart,
-                    &variable.setting,
-                )));
+                ineffective.push(
+                    Message::new(variable.entry.location.clone(), text)
+                        .about(variable.entry.node.text().unwrap_or_default().escape_debug())
+                        .help(advice(values, chart, &variable.setting)),
+                );
             }
         }
     }
@@ -77,7 +77,8 @@ pub(super) fn report(values: &Values, chart: &Chart, ineffective: &mut Vec<Messa
     for (path, help) in stale {
         if let Some(entry) = values.find(&path) {
             let text = format!("{} has no effect in {}", name(&path), chart.title());
-            ineffective.push(Message::new(entry.location.clone(), text).help(help));
+            ineffective
+                .push(Message::new(entry.location.clone(), text).about(values.name(&path).escape_debug()).help(help));
         }
     }
     ineffective.extend(values.duplicates.iter().cloned());

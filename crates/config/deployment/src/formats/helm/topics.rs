@@ -13,7 +13,8 @@ use crate::syntax::yaml::Node;
 pub(super) fn read(values: &Values, ineffective: &mut Vec<Message>) -> Result<Vec<PartTopic>, Message> {
     let Some(list) = values.find(&["provisioning", "topics"]) else { return Ok(Vec::new()) };
     if !values.is_on(&["provisioning", "enabled"], false)? {
-        let message = Message::new(list.location.clone(), "these topics are not created, because provisioning is off");
+        let message = Message::new(list.location.clone(), "these topics are not created, because provisioning is off")
+            .about("these-topics-are-not-created-because");
         ineffective.push(message.help(format!("set `{}` to true", values.name(&["provisioning", "enabled"]))));
         return Ok(Vec::new());
     }
@@ -27,7 +28,9 @@ pub(super) fn read(values: &Values, ineffective: &mut Vec<Message>) -> Result<Ve
             topics.push(topic);
         } else {
             let text = format!("this item has no effect, because an earlier one creates {}", quote(&topic.name));
-            ineffective.push(Message::new(topic.location, text).help("remove one of the two items"));
+            ineffective.push(
+                Message::new(topic.location, text).about(topic.name.escape_debug()).help("remove one of the two items"),
+            );
         }
     }
     Ok(topics)
@@ -42,7 +45,7 @@ fn read_topic(values: &Values, item: &Node, ineffective: &mut Vec<Message>) -> R
             _ => "a topic takes `name`, `partitions`, `replicationFactor`, and its settings in `config`",
         };
         let text = format!("{} has no effect in a provisioned topic", quote(&entry.key));
-        ineffective.push(Message::new(entry.location.clone(), text).help(help));
+        ineffective.push(Message::new(entry.location.clone(), text).about(entry.key.escape_debug()).help(help));
     }
     // The job always passes both counts, so the brokers' defaults never apply.
     let count = |key, common_key| match Syntax::Yaml.count_in(item, key)? {

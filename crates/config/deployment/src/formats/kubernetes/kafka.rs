@@ -142,7 +142,11 @@ fn of_image(
         let text = format!("{} takes no settings from {}", image.owner(), path.escape_debug());
         let help =
             image.settings_files.first().map_or("set its values as variables".into(), |it| format!("mount it at {it}"));
-        remarks.ineffective.push(Message::new(mount.location.clone(), text).help(help));
+        remarks.ineffective.push(
+            Message::new(mount.location.clone(), text)
+                .about_words(&[&image.owner(), "takes no settings from"])
+                .help(help),
+        );
     }
     let mut settings = match &file {
         Some(text) => properties::read(text, &container.node.location, &mut remarks.warnings)?,
@@ -220,19 +224,26 @@ fn report_ignored_variables(
     for (name, variable) in variables.iter().filter(|(name, _)| !process.used_variables.contains(*name)) {
         let Origin::Line(location) = &variable.origin else { continue };
         let differs = |setting: &String| matters(setting) && settings.value(setting) != Some(&variable.value);
-        let (text, help) = match (cause, image.setting_name(name).filter(differs)) {
-            (Some(cause), Some(setting)) => (
-                format!("{name} has no effect, because {cause} switches the image's variables off"),
-                format!("set {setting} where the other settings are"),
-            ),
-            // Bitnami's chart sets the directory of the log files with this name.
-            (None, _) if image.vendor != Vendor::Unknown && name != "KAFKA_LOG_DIR" => {
-                let Some(correct) = image.correct_name(name, &variable.value, settings) else { continue };
-                (format!("{} ignores {}", image.owner(), name.escape_debug()), format!("write {correct}"))
-            }
-            _ => continue,
-        };
-        remarks.ineffective.push(Message::new(location.clone(), text).help(help));
+        let at = |text: String| Message::new(location.clone(), text);
+        let (message, help) =
+            match (cause, image.setting_name(name).filter(differs)) {
+                (Some(cause), Some(setting)) => (
+                    at(format!("{name} has no effect, because {cause} switches the image's variables off"))
+                        .about_words(&[name, "has no effect because", cause]),
+                    format!("set {setting} where the other settings are"),
+                ),
+                // Bitnami's chart sets the directory of the log files with this name.
+                (None, _) if image.vendor != Vendor::Unknown && name != "KAFKA_LOG_DIR" => {
+                    let Some(correct) = image.correct_name(name, &variable.value, settings) else { continue };
+                    let (owner, name) = (image.owner(), name.escape_debug().to_string());
+                    (
+                        at(format!("{owner} ignores {name}")).about_words(&[&owner, "ignores", &name]),
+                        format!("write {correct}"),
+                    )
+                }
+                _ => continue,
+            };
+        remarks.ineffective.push(message.help(help));
     }
 }
 

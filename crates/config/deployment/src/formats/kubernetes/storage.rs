@@ -54,7 +54,9 @@ impl Disks<'_> {
             let is_used = |mount: &&Mount| self.directories.iter().any(|it| it.starts_with(&mount.target));
             for mount in self.process.files.mounts().filter(|it| self.is_claim(it) && !is_used(it)) {
                 let text = format!("this volume does not keep the data, which is written to {}", shown(directory));
-                remarks.ineffective.push(Message::new(mount.node.location.clone(), text).help(&site.template));
+                remarks.ineffective.push(
+                    Message::new(mount.node.location.clone(), text).about(Message::UNUSED_VOLUME).help(&site.template),
+                );
             }
             return Ok(Sourced { value: Storage::Pod, origin, site: Some(site) });
         }

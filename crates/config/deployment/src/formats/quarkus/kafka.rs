@@ -114,7 +114,9 @@ fn settings(channel: &Channel<'_, '_>, reader: &mut Reader<'_>) -> Result<Settin
                 entries.insert(name, entry);
             } else if is_simulated(&dotted) {
                 let text = format!("`{written}` has no effect, because the connector passes it on under this name");
-                reader.ineffective.push(Message::new(entry.location.clone(), text).help(format!("write `{dotted}`")));
+                reader
+                    .ineffective
+                    .push(Message::new(entry.location.clone(), text).about(&written).help(format!("write `{dotted}`")));
             }
         }
     }

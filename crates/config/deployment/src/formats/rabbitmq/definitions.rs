@@ -54,7 +54,8 @@ pub(super) fn read(input: &Input, reader: &mut Reader<'_>) -> Result<Definitions
         }
     }
     if let Some(entry) = root.entry("operator_policies").filter(|entry| !entry.node.items().is_empty()) {
-        let message = Message::new(entry.location.clone(), "RabbitMQ does not import the key operator_policies");
+        let message = Message::new(entry.location.clone(), "RabbitMQ does not import the key operator_policies")
+            .about("rabbitmq-does-not-import-the-key");
         reader.ineffective.push(message.help("list them under parameters, with \"component\": \"operator_policy\""));
     }
     Ok(definitions)

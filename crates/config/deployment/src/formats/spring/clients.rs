@@ -81,12 +81,15 @@ pub(super) fn apply_container(ack_mode: Option<Sourced<String>>, settings: &mut 
     };
     let (Some(mode), true) = (ack_mode, auto_commit.value.eq_ignore_ascii_case("true")) else { return };
     let Origin::Line(location) = mode.origin else { return };
-    let text = if relaxed(&mode.value).starts_with("manual") {
-        "Spring refuses to start the listener, because this manual ack mode is combined with auto commit; \
-         auto commit is simulated"
+    let (subject, text) = if relaxed(&mode.value).starts_with("manual") {
+        (
+            "spring-refuses-to-start-the-listener",
+            "Spring refuses to start the listener, because this manual ack mode is combined with auto commit; \
+         auto commit is simulated",
+        )
     } else {
-        "the ack mode has no effect, because the consumer commits automatically"
+        ("the-ack-mode-has-no-effect", "the ack mode has no effect, because the consumer commits automatically")
     };
     let help = format!("turn auto commit off ({}), or remove the ack mode", auto_commit.origin);
-    reader.ineffective.push(Message::new(location, text).help(help));
+    reader.ineffective.push(Message::new(location, text).about(subject).help(help));
 }

@@ -56,7 +56,7 @@ pub(super) fn confirms(keys: &Section<'_, '_>, reader: &mut Reader<'_>) -> Resul
         if let Some(entry) = keys.entry(CONFIRM_TYPE) {
             let text = format!("`{}` has no effect, because Spring Boot has no such key before 2.2", entry.key);
             let help = format!("write `{ROOT}.{OLD_CONFIRMS}`");
-            reader.ineffective.push(Message::new(entry.location.clone(), text).help(help));
+            reader.ineffective.push(Message::new(entry.location.clone(), text).about(&entry.key).help(help));
         }
         return Ok(keys.flag(OLD_CONFIRMS, false)?.with_site(Some(keys.set(&[(OLD_CONFIRMS, "true")]))));
     }
@@ -124,7 +124,7 @@ fn container<'a, 'b>(
         match (root.entry(&format!("listener.{key}")), version) {
             (Some(entry), Some(_)) => {
                 let text = format!("`{}` has no effect, because Spring Boot has no such key from 2.0", entry.key);
-                reader.ineffective.push(Message::new(entry.location.clone(), text).help(&help));
+                reader.ineffective.push(Message::new(entry.location.clone(), text).about(&entry.key).help(&help));
             }
             (Some(entry), None) => {
                 let text = format!(
@@ -154,7 +154,9 @@ fn old_container<'a, 'b>(root: &Section<'a, 'b>, version: Version, reader: &mut 
     }
     for (key, entry) in given {
         let text = format!("`{}` has no effect, because Spring Boot has no such key before 1.5", entry.key);
-        reader.ineffective.push(Message::new(entry.location.clone(), text).help(format!("write `{old}.{key}`")));
+        reader
+            .ineffective
+            .push(Message::new(entry.location.clone(), text).about(&entry.key).help(format!("write `{old}.{key}`")));
     }
     root.at(vec![old])
 }

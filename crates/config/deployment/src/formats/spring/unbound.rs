@@ -67,7 +67,7 @@ pub(super) fn report_key(entry: &Entry, scope: Option<Scope>, reader: &mut Reade
             let scope = scope.filter(|scope| plan::kafka::setting(*scope, name).is_some()).unwrap_or(own_scope);
             let text = format!("`{}` has no effect, because Spring Boot has no such key", entry.key);
             let help = format!("write `spring.kafka.{}.properties.{name}`", scope.name());
-            reader.ineffective.push(Message::new(location, text).help(help));
+            reader.ineffective.push(Message::new(location, text).about(&entry.key).help(help));
         }
         None => {
             let text = format!("`{}` is no key of Spring Boot, so only the application's code can use it", entry.key);

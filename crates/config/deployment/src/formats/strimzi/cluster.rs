@@ -78,7 +78,9 @@ fn uses_pools(kafka: &Resource, pools: &[&Resource], reader: &mut Reader<'_>) ->
         for pool in pools {
             let text = format!("the operator ignores {}, because node pools are not enabled", pool.title());
             let help = format!("add `{POOLS_ANNOTATION}: enabled` to the annotations of {}", kafka.title());
-            reader.ineffective.push(Message::new(pool.location.clone(), text).help(help));
+            reader
+                .ineffective
+                .push(Message::new(pool.location.clone(), text).about(pool.name.escape_debug()).help(help));
         }
         return Ok(false);
     }
@@ -86,7 +88,9 @@ fn uses_pools(kafka: &Resource, pools: &[&Resource], reader: &mut Reader<'_>) ->
         if let Some(entry) = kafka.find(&["spec", "kafka", key]) {
             let text = format!("`spec.kafka.{key}` has no effect, because the node pools decide it");
             let help = format!("remove it, and set `{key}` in each KafkaNodePool");
-            reader.ineffective.push(Message::new(entry.location.clone(), text).help(help));
+            reader
+                .ineffective
+                .push(Message::new(entry.location.clone(), text).about(format!("spec.kafka.{key}")).help(help));
         }
     }
     Ok(true)
@@ -114,7 +118,7 @@ fn read_section(
 fn read_pool(pool: &Resource, settings: &Settings, reader: &mut Reader<'_>) -> Result<Pods, Message> {
     pool.report_duplicates(&["spec", "storage"], &mut reader.ineffective);
     if let Some(entry) = pool.find(&["spec", "config"]) {
-        let message = Message::new(entry.location.clone(), "`config` has no effect in a KafkaNodePool");
+        let message = Message::new(entry.location.clone(), "`config` has no effect in a KafkaNodePool").about("config");
         reader.ineffective.push(message.help("move the settings to `spec.kafka.config` of the Kafka resource"));
     }
     let role = role(pool)?;

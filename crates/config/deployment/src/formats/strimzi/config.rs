@@ -52,7 +52,8 @@ const EXCEPTIONS: [&str; 12] = [
 pub(super) fn read(kafka: &Resource, ineffective: &mut Vec<Message>) -> Result<Settings, Message> {
     kafka.report_duplicates(&["spec", "kafka", "config"], ineffective);
     if let Some(entry) = kafka.find(&["spec", "config"]) {
-        let message = Message::new(entry.location.clone(), "`config` has no effect directly below `spec`");
+        let message =
+            Message::new(entry.location.clone(), "`config` has no effect directly below `spec`").about("config");
         ineffective.push(message.help("move the settings to `spec.kafka.config`"));
     }
     let mut settings = match kafka.find(&["spec", "kafka", "config"]) {
@@ -70,7 +71,7 @@ pub(super) fn read(kafka: &Resource, ineffective: &mut Vec<Message>) -> Result<S
             _ => "remove the line",
         };
         let text = format!("{} has no effect, because Strimzi does not allow it in `config`", quote(&name));
-        ineffective.push(Message::new(location.clone(), text).help(help));
+        ineffective.push(Message::new(location.clone(), text).about(name.escape_debug()).help(help));
     }
     settings.entries.entry("min.insync.replicas".into()).or_insert_with(|| Sourced::default_of("1".into(), "Strimzi"));
     Ok(settings)

@@ -117,7 +117,9 @@ fn report_orphan(resource: &Resource, clusters: &[Members<'_>], reader: &mut Rea
     let Some(label) = &resource.cluster else {
         let text = format!("the operator ignores {title}, because it has no label `{CLUSTER_LABEL}`");
         let help = format!("add {label_text} to `metadata.labels`");
-        return reader.ineffective.push(Message::new(resource.location.clone(), text).help(help));
+        return reader
+            .ineffective
+            .push(Message::new(resource.location.clone(), text).about(resource.name.escape_debug()).help(help));
     };
     let location = label.origin.location().unwrap_or(&resource.location).clone();
     if reader.options.cluster.is_some() {
@@ -130,5 +132,5 @@ fn report_orphan(resource: &Resource, clusters: &[Members<'_>], reader: &mut Rea
     };
     let text = format!("{title} has no effect on this cluster, because {reason}");
     let help = format!("write {fix}; if it belongs to another cluster, choose this one with --cluster");
-    reader.ineffective.push(Message::new(location, text).help(help));
+    reader.ineffective.push(Message::new(location, text).about(resource.name.escape_debug()).help(help));
 }

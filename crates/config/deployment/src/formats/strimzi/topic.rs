@@ -29,7 +29,11 @@ pub(super) fn read_all(
         // The operator obeys the oldest resource of a topic, which is taken to be the first.
         if let Some(owner) = owners.get(&topic.name) {
             let text = format!("{} has no effect, because {owner} manages the same topic", resource.title());
-            reader.ineffective.push(Message::new(topic.location, text).help("remove one of the two resources"));
+            reader.ineffective.push(
+                Message::new(topic.location, text)
+                    .about(resource.name.escape_debug())
+                    .help("remove one of the two resources"),
+            );
         } else {
             owners.insert(topic.name.clone(), topic.location.clone());
             topics.push(topic);
@@ -79,7 +83,7 @@ fn report_unknown_keys(topic: &Resource, ineffective: &mut Vec<Message>) -> Resu
             _ => "`spec` takes `topicName`, `partitions`, `replicas`, and the topic's settings in `config`",
         };
         let text = format!("{} has no effect in a KafkaTopic", quote(&entry.key));
-        ineffective.push(Message::new(entry.location.clone(), text).help(help));
+        ineffective.push(Message::new(entry.location.clone(), text).about(entry.key.escape_debug()).help(help));
     }
     Ok(())
 }

@@ -36,10 +36,9 @@ impl Model {
 
     /// Describes an event in one line, with a message's name in place of its id.
     pub fn describe(&self, event: &Event) -> String {
-        let text = crate::model::wording::describe(self, event);
         match message_in(event) {
-            Some(id) => text.replacen(&id.to_string(), &self.message_name(id), 1),
-            None => text,
+            Some(_) => state::describe_with_names(self.system(), &event.kind, &|id| self.message_name(id)),
+            None => crate::model::wording::describe(self, event),
         }
     }
 }

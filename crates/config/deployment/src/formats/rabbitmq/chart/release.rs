@@ -89,9 +89,11 @@ fn read_settings(values: &Values<'_>, part: &mut Part, reader: &mut Reader<'_>) 
             configuration::read(&embedded::input(&entry.node).ok_or_else(not_text)?, Templates::Helm, part)?;
         } else {
             let text = "`extraConfiguration` has no effect, because `configuration` replaces the text that includes it";
-            reader
-                .ineffective
-                .push(Message::new(entry.location.clone(), text).help("move its lines to `configuration`"));
+            reader.ineffective.push(
+                Message::new(entry.location.clone(), text)
+                    .about("extraConfiguration")
+                    .help("move its lines to `configuration`"),
+            );
         }
     }
     part.settings.site = Some(values.setting_site(if uses_extra { "extraConfiguration" } else { "configuration" }));
@@ -113,7 +115,9 @@ fn read_definitions(values: &Values<'_>, part: &mut Part, reader: &mut Reader<'_
         let unused = files.find(|file| file.node.text().is_some_and(definitions::recognises));
         let text = "these definitions are not loaded, because `loadDefinition.enabled` is not true";
         let help = "set it to true, and `loadDefinition.existingSecret` to the name of this Secret";
-        reader.ineffective.extend(unused.map(|file| Message::new(file.location.clone(), text).help(help)));
+        reader.ineffective.extend(
+            unused.map(|file| Message::new(file.location.clone(), text).about("loadDefinition.enabled").help(help)),
+        );
         return Ok(());
     };
     let file = files.find(|file| Path::new(&loaded.value).ends_with(&*file.key));
