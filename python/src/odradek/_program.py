@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import shutil
 import subprocess
@@ -26,11 +27,29 @@ def run_scenarios(arguments: list[str], heading: str = "") -> None:
     """Runs a command that judges scenarios, and turns its exit status and its warnings into those of Python."""
     __tracebackhide__ = True
     command = [find_program(), *arguments]
-    result = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", errors="replace")
-    output = f"{heading}\n{result.stderr}{result.stdout}".rstrip()
+    environment = {**os.environ, "ODRADEK_PROGRESS_JSON": "1"}
+    result = subprocess.run(
+        command, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", errors="replace", env=environment
+    )
+    lines = [_read_line(line) for line in result.stderr.split("\n")]
+    # The program also prints each warning as text.
+    stderr = "\n".join(text for kind, text in lines if kind != "warning")
+    output = f"{heading}\n{stderr}{result.stdout}".rstrip()
     if result.returncode == 1:
         raise ScenarioFailed(output)
     if result.returncode != 0:
         raise OdradekError(output)
-    if "\nwarning:" in output or "INCOMPLETE" in output:
+    if any(kind == "warning" for kind, _ in lines):
         warnings.warn(output, stacklevel=3)
+
+
+def _read_line(line: str) -> tuple[str, str]:
+    """Returns the kind and the text of a line of standard error. A line that is not JSON has the kind `text`."""
+    try:
+        fields = json.loads(line)
+    except ValueError:
+        return "text", line
+    for kind in ("progress", "error", "warning"):
+        if isinstance(fields, dict) and kind in fields:
+            return kind, str(fields[kind])
+    return "text", line

@@ -17,6 +17,6 @@ pub mod variants;
 mod verdict_file;
 
 pub use self::key::Key;
-pub use self::progress::{ErrorLine, ProgressLine};
+pub use self::progress::{ErrorLine, ProgressLine, WarningLine};
 pub use self::shell::shell_quote;
 pub use self::verdict_file::VerdictFile;

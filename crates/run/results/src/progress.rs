@@ -1,4 +1,4 @@
-//! Defines the lines of progress and the errors, as the program reports them to the app.
+//! Defines the lines of progress, the errors and the warnings, as the program reports them to the app and to Python.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,4 +16,11 @@ pub struct ProgressLine {
 pub struct ErrorLine {
     /// The whole message, with its help.
     pub error: String,
+}
+
+/// A warning of a command, which also prints it as text.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct WarningLine {
+    /// The message, without a label.
+    pub warning: String,
 }

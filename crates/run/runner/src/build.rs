@@ -35,7 +35,7 @@ pub fn executable_hash() -> &'static str {
     static HASH: OnceLock<String> = OnceLock::new();
     HASH.get_or_init(|| {
         executable().ok().and_then(|path| build_id(&path).or_else(|| hash_file(&path))).unwrap_or_else(|| {
-            errln!("warning: the executable of odradek cannot be read, so no stored result is reused");
+            crate::progress::print_warning("the executable of odradek cannot be read, so no stored result is reused");
             format!("unreadable {} {:?}", std::process::id(), SystemTime::now())
         })
     })

@@ -76,7 +76,9 @@ impl Checkpoints {
         mut work: impl FnMut(Option<&Checkpoints>) -> Result<T, CliError>,
     ) -> Result<T, CliError> {
         let warn = |error: &io::Error| {
-            errln!("warning: every run starts its programs itself: no folder for checkpoints: {error}")
+            crate::progress::print_warning(&format!(
+                "every run starts its programs itself: no folder for checkpoints: {error}"
+            ))
         };
         let mut checkpoints = is_enabled.then(Checkpoints::create).and_then(|it| it.inspect_err(warn).ok());
         let attempt = |_: &[Retry]| {

@@ -4,8 +4,9 @@ use std::io::IsTerminal;
 use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
+use outcome::Conclusion;
 use plan::Plan;
-use results::{ErrorLine, ProgressLine};
+use results::{ErrorLine, ProgressLine, WarningLine};
 
 use crate::Reached;
 
@@ -13,7 +14,7 @@ use crate::Reached;
 const DEFAULT_INTERVAL_SECONDS: u64 = 10;
 /// Overrides the interval. The visualizer shortens it and shows the last line.
 const INTERVAL_ENV: &str = "ODRADEK_PROGRESS_SECONDS";
-/// If set, each line is a [`ProgressLine`] as JSON, and each error an [`ErrorLine`].
+/// If set, each line is a [`ProgressLine`] as JSON, and each error an [`ErrorLine`]. A warning also gets a [`WarningLine`].
 const JSON_ENV: &str = "ODRADEK_PROGRESS_JSON";
 
 /// Returns the interval between plain progress lines.
@@ -28,6 +29,27 @@ pub fn print_error(error: impl std::fmt::Display) {
         errln!("{}", serde_json::json!(ErrorLine { error: state::printable(&error.to_string()) }));
     } else {
         errln!("{error}");
+    }
+}
+
+/// Prints a warning on standard error, and reports it.
+pub fn print_warning(warning: &str) {
+    errln!("warning: {warning}");
+    report_warning(warning);
+}
+
+/// Passes a warning that a screen shows to the program that reads JSON lines, if there is one.
+pub fn report_warning(warning: &str) {
+    if std::env::var_os(JSON_ENV).is_some() {
+        errln!("{}", serde_json::json!(WarningLine { warning: state::printable(warning) }));
+    }
+}
+
+/// Reports the warnings of a result. An incomplete result is one too, since the exit status may not show it.
+pub fn report_warnings(warnings: &[String], conclusion: Conclusion) {
+    warnings.iter().for_each(|warning| report_warning(warning));
+    if conclusion == Conclusion::Incomplete {
+        report_warning("a required check was not made");
     }
 }
 

@@ -52,7 +52,10 @@ impl Entry {
     pub fn write(&self, folder: &Path) -> Result<(), CliError> {
         let path = folder.join(self.file_name());
         if path.symlink_metadata().is_ok() && Entry::read(&path).is_err() {
-            errln!("warning: {} is not a corpus entry, so it is not replaced", one_line(&path.display().to_string()));
+            runner::progress::print_warning(&format!(
+                "{} is not a corpus entry, so it is not replaced",
+                one_line(&path.display().to_string())
+            ));
             return Ok(());
         }
         output::write(&path, ENTRY, &json_line(self)?)
@@ -72,7 +75,10 @@ pub fn read(folder: &Path) -> Result<Vec<Entry>, CliError> {
     paths.sort();
     let read = |path: &PathBuf| {
         let warn = |reason: &String| {
-            errln!("warning: {}", one_line(&format!("{} is skipped: not a corpus entry: {reason}", path.display())));
+            runner::progress::print_warning(&one_line(&format!(
+                "{} is skipped: not a corpus entry: {reason}",
+                path.display()
+            )));
         };
         Entry::read(path).inspect_err(warn).ok()
     };
@@ -86,7 +92,10 @@ pub fn collect(result_files: &[&PathBuf], target: &Path) -> Result<(), CliError>
         if source.is_dir() {
             read(&source)?.iter().try_for_each(|entry| entry.write(target))?;
         } else {
-            errln!("warning: {} does not exist, so that sweep adds nothing to the corpus", source.display());
+            runner::progress::print_warning(&format!(
+                "{} does not exist, so that sweep adds nothing to the corpus",
+                source.display()
+            ));
         }
     }
     Ok(())

@@ -117,13 +117,17 @@ fn restore(search: &mut Search<'_>, items: &Items<'_>, names: &[String], entries
             }
         }
     }
-    let messages = [
-        (foreign, "warning: skipped corpus entries of scenarios that this sweep does not run"),
-        (invalid, "warning: skipped corpus entries from which their changed scenario gives no valid plan"),
-        (outdated.len(), "warning: corpus entries of another build or a changed scenario, which run again"),
-        (failed.len(), "note: corpus entries that failed last time, which run again"),
+    let warnings = [
+        (foreign, "skipped corpus entries of scenarios that this sweep does not run"),
+        (invalid, "skipped corpus entries from which their changed scenario gives no valid plan"),
+        (outdated.len(), "corpus entries of another build or a changed scenario, which run again"),
     ];
-    messages.iter().filter(|(count, _)| *count > 0).for_each(|(count, message)| errln!("{message}: {count}"));
+    for (count, warning) in warnings.iter().filter(|(count, _)| *count > 0) {
+        runner::progress::print_warning(&format!("{warning}: {count}"));
+    }
+    if !failed.is_empty() {
+        errln!("note: corpus entries that failed last time, which run again: {}", failed.len());
+    }
     let (shard_index, shard_count) = items.shard;
     for (index, lineage) in failed.into_iter().chain(outdated).skip(shard_index as usize).step_by(shard_count as usize)
     {

@@ -178,6 +178,7 @@ impl Format {
 
 fn print(table: &Table, is_first: bool, format: Format, folders: &[&Path]) -> Result<(), CliError> {
     let screen = text::screen(table, &program(), folders, format == Format::Verbose);
+    runner::progress::report_warnings(&table.warnings, table.checks.conclusion());
     markdown::append(|| markdown::block(&screen.render(false)));
     if format == Format::Json {
         return Ok(output::stdout().write_all(store::to_lines(std::slice::from_ref(table))?.as_bytes())?);

@@ -234,9 +234,11 @@ impl Report<'_> {
         let (aggregate, summary) = (&swept.aggregate, self.summary(swept));
         // Report the failures even if the ledger cannot be written.
         let known = ledger::update(self.ledger, aggregate.failing(), SystemTime::now()).unwrap_or_else(|error| {
-            errln!("{error}\nwarning: the ledger was not updated");
+            errln!("{error}");
+            runner::progress::print_warning("the ledger was not updated");
             ledger::KnownFailures::new()
         });
+        runner::progress::report_warnings(&summary.warnings, summary.checks.conclusion());
         markdown::append(|| markdown::sweep(&summary, &program(), &known));
         if self.json {
             output::write_json(stdout, &summary)?;

@@ -27,7 +27,7 @@ pub fn resolve_scenario(scenario: &mut Scenario) -> Result<(), CliError> {
         let mut plan = crate::input::resolve(scenario, None, None)?;
         resolve(&mut plan, scenario.is_plan())?
             .iter()
-            .for_each(|change| errln!("warning: {}", state::one_line(change)));
+            .for_each(|change| runner::progress::print_warning(&state::one_line(change)));
         for program in plan.all_programs() {
             program
                 .container
@@ -51,10 +51,10 @@ pub fn resolve(plan: &mut Plan, is_recorded: bool) -> Result<Option<String>, Cli
             Ok(image) if !is_recorded => images::check_digest(&image.digest, recorded).map(|()| image),
             Err(error) if recorded.is_some() => get(recorded).inspect(|_| {
                 let (name, error) = (state::one_line(&keys.image), error.to_string());
-                errln!(
-                    "warning: image `{name}`: {}; the recorded version runs from the cache",
+                runner::progress::print_warning(&format!(
+                    "image `{name}`: {}; the recorded version runs from the cache",
                     error.lines().next().unwrap_or_default()
-                );
+                ));
             }),
             other => other,
         };

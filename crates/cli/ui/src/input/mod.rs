@@ -125,7 +125,7 @@ pub fn warn<'a>(plans: impl IntoIterator<Item = &'a Plan>) {
     for warning in plans.into_iter().flat_map(scenario::warnings) {
         let warning = warning.to_string();
         if !printed.contains(&warning) {
-            errln!("warning: {warning}");
+            runner::progress::print_warning(&warning);
             printed.insert(warning);
         }
     }
@@ -220,7 +220,7 @@ impl Iterator for Events {
     fn next(&mut self) -> Option<Self::Item> {
         match self.reader.next()? {
             Err(cut @ TraceError::Truncated { .. }) if self.allow_truncated => {
-                errln!("warning: {}: {cut}", self.path.display());
+                runner::progress::print_warning(&format!("{}: {cut}", self.path.display()));
                 self.is_truncated = true;
                 None
             }

@@ -21,7 +21,8 @@ pub fn append(text: impl FnOnce() -> String) {
     let path = Path::new(&path);
     let length = path.metadata().map_or(0, |file| file.len() as usize);
     if let Err(error) = output::append(path, &shorten(text(), MAX_SUMMARY.saturating_sub(length))) {
-        errln!("{error}\nwarning: the job summary was not written");
+        errln!("{error}");
+        runner::progress::print_warning("the job summary was not written");
     }
 }
 

@@ -121,7 +121,10 @@ impl Draft {
         let (new, path) = (self.temporary.path().join(OUTPUT), self.directory.join(OUTPUT));
         match (new.exists(), path.exists()) {
             (true, false) => fs::rename(new, path)?,
-            (true, true) => errln!("warning: {} is not a run's file, so the output is not written", path.display()),
+            (true, true) => crate::progress::print_warning(&format!(
+                "{} is not a run's file, so the output is not written",
+                path.display()
+            )),
             (false, _) => {}
         }
         for name in replaced_files(self.keeps_plan) {

@@ -166,6 +166,6 @@ pub fn list(names: &[String]) -> String {
 /// Prints a warning if the files of the plan's programs have changed.
 pub fn warn_of_changes(plan: &Plan) {
     if let Some(changes) = describe_changes(plan) {
-        errln!("warning: {}", state::one_line(&changes));
+        crate::progress::print_warning(&state::one_line(&changes));
     }
 }

@@ -7,7 +7,7 @@ use std::sync::mpsc::{Receiver, channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use results::{ErrorLine, ProgressLine};
+use results::{ErrorLine, ProgressLine, WarningLine};
 
 use super::{FinishedRun, Job};
 
@@ -94,7 +94,7 @@ impl Running {
             self.progress = Some(progress);
         } else if let Ok(ErrorLine { error }) = serde_json::from_str(&line) {
             self.reported_errors.push(error);
-        } else {
+        } else if serde_json::from_str::<WarningLine>(&line).is_err() {
             self.stderr_lines.push(line);
         }
     }

@@ -61,6 +61,9 @@ pub fn test(arguments: &Test) -> Result<Status, CliError> {
     summary.add_reviews(&tests, &reviews, arguments);
     base.iter().for_each(|base| reports::append_reviews(&reviews, &base.label));
     reports::append_markdown(&tests, &summary);
+    let of_tests = tests.iter().flat_map(|test| test.warnings.iter().map(move |it| format!("{}: {it}", test.name)));
+    let unused = summary.orphans.iter().map(|path| format!("no test uses the snapshot {path}"));
+    runner::progress::report_warnings(&Vec::from_iter(of_tests.chain(unused)), summary.conclusion);
     match arguments.json {
         true => reports::print_json(&tests, &reviews, &summary)?,
         false => terminal::summary(&tests, &summary).print()?,
