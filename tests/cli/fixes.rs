@@ -67,8 +67,10 @@ fault = [{ at = "5.1s", kind = "kill-client", node = "mailer", down = "2s" }]"#;
 #[test]
 #[ignore = "slow"]
 fn a_group_that_waits_for_a_slow_consumer_is_put_down_to_the_poll_interval() {
-    let text = assert_status(&Folder::new("fixes-slow"), "run rebalance-storm --variant eager --trace none", 0);
-    assert!(text.contains("(max.poll.interval.ms=") && !text.contains("(session.timeout.ms="), "{text}");
+    let folder = Folder::new("fixes-slow");
+    assert_status(&folder, "run rebalance-storm --variant eager --out run", 0);
+    let text = assert_status(&folder, "show run --why wait:1", 0);
+    assert!(text.contains("max.poll.interval.ms = ") && !text.contains("session.timeout.ms"), "{text}");
 }
 
 #[test]

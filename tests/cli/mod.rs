@@ -1,5 +1,6 @@
 //! Tests the program `odradek`: its commands, what they print, and the files that they read and write.
 
+mod causes;
 mod command_line;
 mod compose;
 pub mod control;

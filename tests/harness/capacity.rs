@@ -56,7 +56,7 @@ fn a_dropped_idle_connection_delays_its_producer_by_the_request_timeout() {
     let story = story_of_variant("idle-connection", "default-timeout");
     assert_contains(
         &story,
-        &["waits 31 s to write", "loses its idle connections without notice (request.timeout.ms=30s)"],
+        &["waits 31 s to write", "loses its idle connections without notice"],
     );
     assert!(!story_of_variant("idle-connection", "short-timeout").contains("s to write"));
 }

@@ -98,12 +98,12 @@ fn a_client_with_one_bootstrap_server_cannot_start_while_that_broker_is_down() {
 #[ignore = "slow"]
 fn each_further_wait_has_a_line_with_its_cause() {
     for (case, parts) in [
-        ("new-partitions", ["reads nothing from events/2,3 for", "(metadata.max.age.ms=300s)"]),
-        ("open-transaction", ["read_committed readers wait for its end", "(transaction.timeout.ms)"]),
-        ("frozen-worker", ["holds a message of", "is paused (heartbeat)"]),
+        ("new-partitions", ["reads nothing from events/2,3 for", "no member of group"]),
+        ("open-transaction", ["read_committed readers wait for its end", "is open"]),
+        ("frozen-worker", ["holds a message of", "is paused"]),
         (
             "redelivery-delay",
-            ["reads nothing from orders for", "later ones wait for its next attempt (redelivery_delay)"],
+            ["reads nothing from orders for", "later ones wait for its next attempt"],
         ),
         ("starved-consumer", ["slow-reader  works off a backlog for", "it processes 0.2/s of slow"]),
     ] {
