@@ -57,7 +57,10 @@ fn text(value: &Value) -> &str {
 fn a_crash_loop_is_put_down_to_its_record_and_to_no_timeout() {
     let explanation = explain_failure("crash-loop");
     assert_contains(text(&explanation["cause"]), &["crashes on connector-0's record 300"]);
-    assert!(!explanation.to_string().contains("max.poll.interval.ms") && explanation["fix"].is_null(), "{explanation:#}");
+    assert!(
+        !explanation.to_string().contains("max.poll.interval.ms") && explanation["fix"].is_null(),
+        "{explanation:#}"
+    );
     let partitions = explanation["wait"]["partitions"].as_array().unwrap();
     assert!(partitions.contains(&3.into()) && partitions.len() <= 3, "five partitions are read to their end");
 }
@@ -147,7 +150,8 @@ fn a_loss_that_other_random_numbers_do_not_repeat_names_no_fault() {
 fn a_sweep_explains_its_worst_run_once_and_alike_on_any_number_of_cores() {
     let folder = tutorial("causes-sweep");
     let sweep = |out: &str, jobs: &str| {
-        let arguments = ["sweep", "s.toml", "--variant", "search", "--seeds", "3", "--json", "--out", out, "--jobs", jobs];
+        let arguments =
+            ["sweep", "s.toml", "--variant", "search", "--seeds", "3", "--json", "--out", out, "--jobs", jobs];
         json_lines(&assert_exit(&folder.0, &arguments, 1)).pop().unwrap()["signatures"][0].clone()
     };
     let failure = sweep("one", "1");

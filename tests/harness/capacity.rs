@@ -54,10 +54,7 @@ fn a_saturated_card_is_the_cause_of_slow_readers_and_a_remedy_ends_that() {
 #[ignore = "slow"]
 fn a_dropped_idle_connection_delays_its_producer_by_the_request_timeout() {
     let story = story_of_variant("idle-connection", "default-timeout");
-    assert_contains(
-        &story,
-        &["waits 31 s to write", "loses its idle connections without notice"],
-    );
+    assert_contains(&story, &["waits 31 s to write", "loses its idle connections without notice"]);
     assert!(!story_of_variant("idle-connection", "short-timeout").contains("s to write"));
 }
 

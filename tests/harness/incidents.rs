@@ -101,10 +101,7 @@ fn each_further_wait_has_a_line_with_its_cause() {
         ("new-partitions", ["reads nothing from events/2,3 for", "no member of group"]),
         ("open-transaction", ["read_committed readers wait for its end", "is open"]),
         ("frozen-worker", ["holds a message of", "is paused"]),
-        (
-            "redelivery-delay",
-            ["reads nothing from orders for", "later ones wait for its next attempt"],
-        ),
+        ("redelivery-delay", ["reads nothing from orders for", "later ones wait for its next attempt"]),
         ("starved-consumer", ["slow-reader  works off a backlog for", "it processes 0.2/s of slow"]),
     ] {
         assert_contains(&incident(case, &[]).digest().render(true), &parts);

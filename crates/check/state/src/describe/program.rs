@@ -9,6 +9,11 @@ pub(crate) fn describe_step(step: trace::Name, is_before: bool) -> String {
     format!("{} `{step}`", if is_before { "before" } else { "after" })
 }
 
+/// The name of a commit in an event has the form `COMMIT to SERVER (LAST WRITE)`, as in a scenario.
+pub(crate) fn without_last_write(step: trace::Name) -> trace::Name {
+    step.as_str().split_once(" (").map_or(step, |(commit, _)| trace::Name::new(commit))
+}
+
 /// Describes one of [`trace::program_events`].
 pub(crate) fn describe(kind: &EventKind) -> String {
     use EventKind as K;

@@ -5,6 +5,7 @@ use sorted::{Map, Set};
 use trace::{Event, EventKind, Name, Phase};
 
 use super::changes::{ChapterChanges, Granularity};
+use crate::describe::program::{describe_step, without_last_write};
 use crate::fold::ClusterState;
 use crate::stalls::{Findings, Stalls};
 use crate::story::{Digest, FaultHeading, FiredFault, Statement, Story, StoryChapter, StoryLine};
@@ -28,8 +29,8 @@ pub struct DigestBuilder {
     shown_notes: Vec<(u64, u32)>,
     violations: Vec<StoryLine>,
     heading: Option<Heading>,
-    /// The latest `StepReached`, with its text for the heading of its fault.
-    step: Option<(trace::EventId, String)>,
+    /// The latest `StepReached`, with its name and whether the program is before it.
+    step: Option<(trace::EventId, Name, bool)>,
     /// The nodes that settle heals, if they are only a live core.
     core: Option<Vec<String>>,
     /// Start of the chaos phase, in nanoseconds.
@@ -107,10 +108,7 @@ impl DigestBuilder {
             EventKind::FaultBegan { fault, kind, target } => {
                 self.on_fault_began(event, *fault, *kind, *target, state);
             }
-            EventKind::StepReached { step, is_before } => {
-                self.step =
-                    Some((event.id, format!(", {}", crate::describe::program::describe_step(*step, *is_before))));
-            }
+            EventKind::StepReached { step, is_before } => self.step = Some((event.id, *step, *is_before)),
             EventKind::FaultEnded { fault } => {
                 let number = self.fault_numbers.get(fault).copied().unwrap_or(0);
                 if let Some(fired) = self.story.faults.iter_mut().find(|it| it.id == fault.as_str()) {
@@ -146,12 +144,14 @@ impl DigestBuilder {
         let next_number = self.fault_numbers.len() + 1;
         let number = *self.fault_numbers.entry(fault).or_insert(next_number);
         let (roles, elected_roles) = target.only_node().map(|node| self.changes.roles(node, state)).unwrap_or_default();
-        let step = match &self.step {
-            Some((id, text)) if *id == event.cause => text.clone(),
-            _ => String::new(),
+        let [step, short_step] = match self.step {
+            Some((id, name, is_before)) if id == event.cause => {
+                [name, without_last_write(name)].map(|name| format!(", {}", describe_step(name, is_before)))
+            }
+            _ => [String::new(), String::new()],
         };
         let id = fault;
-        let fault = FaultHeading { number, action: format!("{kind} {target}"), roles, step, elected_roles };
+        let fault = FaultHeading { number, action: format!("{kind} {target}"), roles, step, short_step, elected_roles };
         if number == next_number {
             self.story.faults.push(FiredFault::new(event, id, &fault, target));
         }

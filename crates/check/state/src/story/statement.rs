@@ -107,6 +107,9 @@ pub struct FaultHeading {
     pub roles: String,
     /// A suffix with the step of a program at which the fault began. Empty for a fault with another trigger.
     pub step: String,
+    /// The same without the last write of a commit.
+    #[serde(default)]
+    pub short_step: String,
     /// A suffix with the roles that depend on the schedule, which the digest leaves out.
     pub elected_roles: String,
 }
@@ -117,9 +120,7 @@ impl FaultHeading {
         if !self.roles.is_empty() {
             return self.action.clone();
         }
-        // The stored name of a commit ends with its last write in parentheses.
-        let step = self.step.split_once(" (").map_or(self.step.as_str(), |(start, _)| start);
-        format!("{}{step}", self.action)
+        format!("{}{}", self.action, self.short_step)
     }
 }
 

@@ -88,7 +88,7 @@ impl Violation {
             }
             let outcome = Outcome::of_violation(record, &it.signature);
             let mut plain = Violation::new(service, &it.signature, &it.summary, Some(number), outcome);
-            plain.headline.clone_from(&it.headline);
+            plain.headline = it.headline.clone().or(plain.headline);
             let behaviours = record.flows.iter().filter_map(|flow| flow.behaviours.get(&it.signature));
             plain.behaviours = behaviours.flatten().cloned().collect();
             plain.odd_inputs.clone_from(&record.odd_inputs);
@@ -123,7 +123,7 @@ impl Violation {
         Violation {
             signature: signature.into(),
             summary: summary.into(),
-            headline: None,
+            headline: Some(summary.into()),
             number,
             outcome,
             cause,

@@ -31,22 +31,12 @@ impl Clients {
         let consumer = find(&cluster.consumers, row.consumer, row);
         let library = row.assumed_library;
         if let Some(client) = producer {
-            check(
-                cluster,
-                client,
-                "producer",
-                "topic = \"t\"\nrate = \"1/s\"",
-                &Clients::new(producer, None, library).producer_keys(),
-            )?;
+            let keys = |client: &Client| Clients::new(Some(client), None, library).producer_keys();
+            check(cluster, client, "producer", "topic = \"t\"\nrate = \"1/s\"", &keys)?;
         }
         if let Some(client) = consumer {
-            check(
-                cluster,
-                client,
-                "consumer",
-                "topics = [\"t\"]\ngroup = \"g\"",
-                &Clients::new(None, consumer, library).consumer_keys(),
-            )?;
+            let keys = |client: &Client| Clients::new(None, Some(client), library).consumer_keys();
+            check(cluster, client, "consumer", "topics = [\"t\"]\ngroup = \"g\"", &keys)?;
         }
         Ok(Clients::new(producer, consumer, library))
     }
@@ -126,14 +116,31 @@ fn find<'a>(clients: &'a [Client], index: Option<usize>, row: &RowSpec) -> Optio
 }
 
 /// Refuses settings that contradict each other, as the client library does when it starts.
-fn check(cluster: &Cluster, client: &Client, table: &str, required_keys: &str, keys: &str) -> Result<(), Error> {
+fn check(
+    cluster: &Cluster,
+    client: &Client,
+    table: &str,
+    required_keys: &str,
+    keys: &dyn Fn(&Client) -> String,
+) -> Result<(), Error> {
     let cluster = format!("schema = 1\nname = \"check\"\nintent = \"Check.\"\n{}", minimal_cluster_table(cluster)?);
-    let text = format!("{cluster}\n[[topic]]\nname = \"t\"\n[[{table}]]\nname = \"client\"\n{required_keys}\n{keys}");
-    let Err(error) = Scenario::parse("check", &text, &Default::default()) else { return Ok(()) };
+    let parse = |client: &Client| {
+        let text = format!(
+            "{cluster}\n[[topic]]\nname = \"t\"\n[[{table}]]\nname = \"client\"\n{required_keys}\n{}",
+            keys(client)
+        );
+        Scenario::parse("check", &text, &Default::default())
+    };
+    let Err(error) = parse(client) else { return Ok(()) };
     let message = error.diagnostics.first().map_or("", |diagnostic| diagnostic.message.as_str());
-    let named = client.settings.entries.iter().filter(|(_, entry)| entry.origin.location().is_some());
-    let first_named = named.filter_map(|(name, entry)| Some((message.find(name)?, entry))).min_by_key(|(at, _)| *at);
-    let origin = first_named.map_or(&client.origin, |(_, entry)| &entry.origin);
+    let starts_without = |name: &str| {
+        let mut rest = client.clone();
+        rest.settings.entries.remove(name);
+        parse(&rest).is_ok()
+    };
+    let conflicting = client.settings.entries.iter().filter(|(name, _)| starts_without(name));
+    let lines = conflicting.filter_map(|(_, entry)| Some((entry.origin.location()?.line, &entry.origin)));
+    let origin = lines.min_by_key(|(line, _)| *line).map_or(&client.origin, |(_, origin)| origin);
     Err(Error::Unsupported(format!(
         "{origin}: the {table} {} cannot start: {message}\nhelp: change one of these settings",
         client.name
