@@ -29,7 +29,7 @@ fn a_loss_by_acks_has_its_size_its_cause_and_the_line_of_its_fix() {
     let fix = r#"fix: acks = "all" for shop (s.toml:7). With that, the same seed passes."#;
     assert_contains(
         &screen("acks", &format!("{KAFKA}{ISOLATED_LEADER}")),
-        &["acknowledged records were lost. cause: shop has acks=1", fix],
+        &["acknowledged records were lost. which: offsets", "cause: shop has acks=1", fix],
     );
 }
 
@@ -40,6 +40,8 @@ fn a_loss_that_no_setting_prevents_gets_no_fix() {
 fault = [{ at = "5s", kind = "replace-disk", node = "brokers", down = "5s" }]"#;
     let screen = screen("disks", &format!("{}{scenario}", KAFKA.replace("\"combined\"", "1")));
     assert!(screen.contains("were lost") && !screen.contains("acks=1") && !screen.contains("fix:"), "{screen}");
+    let (_, after_election) = screen.split_once("becomes the leader without them").expect(&screen);
+    assert!(!after_election.contains("acknowledges"), "{screen}");
 }
 
 #[test]

@@ -55,10 +55,10 @@ fn an_expected_loss_appears_in_the_verdict_line_and_the_table_but_not_in_the_jso
 
 #[test]
 #[ignore = "slow"]
-fn a_broker_that_has_exited_is_the_cause_although_a_client_has_waited_earlier() {
+fn a_broker_that_has_exited_is_named_although_a_client_has_waited_earlier() {
     let long_timeout = "producer.order-service.config.request.timeout.ms=30s";
     let screen = run(&["flaws/halt-on-ahead-follower", "--set", long_timeout]);
-    assert_contains(&screen, &["order-service  waits", "cause: broker-1 ended by itself"]);
+    assert_contains(&screen, &["order-service  waits", "seen:  broker-1 ended by itself"]);
 }
 
 #[test]

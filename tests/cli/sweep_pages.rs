@@ -25,7 +25,7 @@ fn a_sweep_that_fails_only_for_a_mark_fails_on_its_page_too() {
     assert_has(&page_of(&folder, "s"), &[mark, "verdict fail", "FAIL. 2 of 2 runs: 2 passed"]);
     // A shard leaves the mark to the merge.
     assert_status(&folder, "sweep tiny.toml --seeds 2 --shard 0/2 --out shard", 0);
-    assert_has(&page_of(&folder, "shard"), &["verdict pass", "PASS. 1 of 1 runs"]);
+    assert_has(&page_of(&folder, "shard"), &["verdict pass", "PASS so far. 1 of 2 runs"]);
 }
 
 #[test]
@@ -33,8 +33,8 @@ fn a_sweep_that_fails_only_for_a_mark_fails_on_its_page_too() {
 fn a_failure_has_the_same_label_and_age_on_the_page_as_in_the_terminal() {
     let folder = Folder::with_file("page-of-known", "tiny.toml", format!("{TINY}{PAUSE}{FAILS}"));
     assert_has(&assert_status(&folder, "sweep tiny.toml --seeds 1..2 --out a", 1), &["FAIL  ", "; new"]);
-    assert_has(&assert_status(&folder, "sweep tiny.toml --seeds 2..3 --out b", 1), &["FAIL  ", "; known since"]);
     assert_has(&page_of(&folder, "a"), &["<b>FAIL</b>", "1 run, new"]);
+    assert_has(&assert_status(&folder, "sweep tiny.toml --seeds 2..3 --out b", 1), &["FAIL  ", "; known since"]);
     assert_has(&page_of(&folder, "b"), &["<b>FAIL</b>", "1 run, known"]);
     // The run is reused, and the other sweep has made its failure known.
     assert_has(&assert_status(&folder, "sweep tiny.toml --seeds 1..2 --out a", 1), &["reused", "; known since"]);

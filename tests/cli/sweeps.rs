@@ -73,8 +73,11 @@ fn summary(output: &Output) -> Value {
     summary
 }
 
+/// Counts the lines of `results.jsonl`, without those that add an explanation to an earlier line.
 fn count_results(folder: &Path) -> usize {
-    fs::read_to_string(folder.join("results.jsonl")).map_or(0, |text| text.lines().count())
+    let text = fs::read_to_string(folder.join("results.jsonl")).unwrap_or_default();
+    let lines = text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
+    lines.filter(|line| line["record"]["explanation"]["faults"].is_null()).count()
 }
 
 #[test]

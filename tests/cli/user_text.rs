@@ -84,7 +84,7 @@ fn text_in_a_trace_is_escaped_by_show_diff_and_every_export() {
 fn text_in_results_is_escaped_in_every_report_of_a_merge() {
     let folder = Folder::with_file("hostile-results", "it.toml", format!("{TINY}{FAILS}"));
     assert_status(&folder, "sweep it.toml --seeds 1 --out s", 1);
-    let mut line: Value = serde_json::from_slice(&fs::read(folder.0.join("s/results.jsonl")).unwrap()).unwrap();
+    let mut line: Value = serde_json::from_str(folder.read("s/results.jsonl").lines().last().unwrap()).unwrap();
     for field in ["/scenario", "/variant", "/reason", "/again", "/violations/0/signature"] {
         *line["record"].pointer_mut(field).unwrap() = HOSTILE.into();
     }

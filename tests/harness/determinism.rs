@@ -104,7 +104,7 @@ fn a_nondeterministic_component_is_located_at_its_first_divergent_event() {
             .split("[[variant]]")
             .next()
             .unwrap()
-            .replace("at     = \"20s\"", "at = \"19s\""),
+            .replace("at     = \"20009ms\"", "at = \"19s\""),
     );
     let output = Command::new(env!("CARGO_BIN_EXE_odradek-under-test"))
         .args(["check", "it.toml", "--seeds", "3..4"])

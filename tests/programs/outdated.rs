@@ -32,7 +32,8 @@ fn assert_new_files_are_noticed(name: &str, keys: &str) {
             let status = sweep.env("XDG_CACHE_HOME", script.path("cache")).output().unwrap().status.code().unwrap();
             (status, fs::read_to_string(script.path("service/runs/sweep/results.jsonl")).unwrap().lines().count())
         };
-        assert_eq!(["service/a", "service/b", file].map(add_and_sweep), [(0, 1), (0, 1), (1, 2)], "{reader}");
+        // The failing run has two lines, the second with its explanation.
+        assert_eq!(["service/a", "service/b", file].map(add_and_sweep), [(0, 1), (0, 1), (1, 3)], "{reader}");
     }
 }
 

@@ -17,6 +17,8 @@ pub struct Blocked {
     since: Option<u64>,
     /// The time at which the producer stopped waiting without having received an acknowledgement.
     idle: Option<u64>,
+    /// The end of the latest outage that is over.
+    latest_end: u64,
     longest: u64,
     total: u64,
 }
@@ -86,6 +88,11 @@ impl Blocked {
         self.total + self.open_outage_duration(now)
     }
 
+    /// The time at which the latest outage has ended; 0 if none has.
+    pub fn latest_end(&self) -> u64 {
+        self.latest_end
+    }
+
     /// The start and end of the outage that is still open. `None` unless it exceeds [`OUTAGE_THRESHOLD_NS`].
     #[inline]
     pub fn outage(&self, now: u64) -> Option<(u64, u64)> {
@@ -120,6 +127,9 @@ impl Blocked {
     #[inline]
     fn close_outage(&mut self, now: u64) {
         let duration = self.open_outage_duration(now);
+        if let Some((_, end)) = self.outage(now) {
+            self.latest_end = end;
+        }
         self.longest = self.longest.max(duration);
         self.total += duration;
         (self.since, self.idle) = (None, None);

@@ -43,7 +43,15 @@ impl Line {
     /// `error` is the one with which brokers have refused the writes.
     pub fn to_wait(&self, plan: &Plan, error: Option<Name>) -> Wait {
         let stall = &self.longest;
-        let seconds = whole_seconds(stall.length());
+        let mut seconds = whole_seconds(stall.length());
+        let mut written = seconds.to_string();
+        // The time between two samples is a large part of a short wait.
+        if !stall.is_long()
+            && let Some(end) = stall.end
+        {
+            seconds = (end - stall.from).div_ceil(SECOND);
+            written = format!("{:.1}", (end - stall.from) as f64 / 1e9);
+        }
         // Stalls are sampled, and that of a partition begins only with its next record.
         let tolerance = (stall.length() / 10).max(SECOND);
         let is_as_long = |length: u64| length + tolerance >= stall.length();
@@ -58,7 +66,7 @@ impl Line {
         }
         let target = describe_target(&stall.key, &equal);
         let mut effect = match stall.key.work {
-            Work::Write | Work::Send => format!("waits {seconds} s to write to {target}"),
+            Work::Write | Work::Send => format!("waits {written} s to write to {target}"),
             Work::Read | Work::Process => format!("reads nothing from {target} for {seconds} s"),
             Work::Hold if stall.held > 1 => format!("holds up to {} messages of {target} for {seconds} s", stall.held),
             Work::Hold => format!("holds a message of {target} for {seconds} s"),

@@ -14,7 +14,7 @@ mod settings;
 
 use plan::{Plan, Scope};
 use sorted::Map;
-use trace::{Event, EventId, EventKind, Name, NodeName};
+use trace::{Event, EventId, EventKind, Name, NodeName, Partition};
 
 use self::connections::Connections;
 use self::errors::Errors;
@@ -107,7 +107,10 @@ struct Stall {
     key: Key,
     done: u64,
     from: u64,
+    /// The latest sample at which it went on.
     to: u64,
+    /// The end, if it is known more exactly than by sampling.
+    end: Option<u64>,
     /// The highest [`Activity::held`].
     held: u64,
     samples: u32,
@@ -292,6 +295,7 @@ impl Stalls {
                 done,
                 from: since.unwrap_or(state.at),
                 to: 0,
+                end: None,
                 held: 0,
                 samples: 0,
                 causes: Vec::new(),
@@ -306,7 +310,10 @@ impl Stalls {
         }
         rates.previous_sample = state.at;
         self.rates = rates;
-        self.ended.extend(previous.into_iter().map(|(_, stall)| stall).filter(Stall::is_reported));
+        for (key, stall) in previous.into_iter().filter(|(_, stall)| stall.is_reported()) {
+            let end = end_of_writes(&key, state).filter(|end| *end >= stall.to);
+            self.ended.push(Stall { end, ..stall });
+        }
     }
 
     /// `held` is the activity's [`Activity::held`].
@@ -372,6 +379,19 @@ impl Stalls {
         }
         Findings { waits, short_waits, lines }
     }
+}
+
+/// The time at which a producer's latest outage has ended.
+fn end_of_writes(key: &Key, state: &ClusterState) -> Option<u64> {
+    if key.work != Work::Write {
+        return None;
+    }
+    let node = key.node?;
+    let blocked = match key.partition {
+        Some(index) => &state.clients.get(&node)?.partitions.get(&Partition { topic: key.target, index })?.blocked,
+        None => state.queueing.queues.get(&key.target)?.blocked.get(&node)?,
+    };
+    Some(blocked.latest_end())
 }
 
 /// The process of the node that waits is down, paused or slow.

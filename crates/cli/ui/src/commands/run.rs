@@ -168,7 +168,13 @@ fn next_commands(arguments: &Run, path: &Path, case: &Case, done: &FinishedRun) 
     let plan = &case.plan;
     let directory = shell_quote(&done.run_directory.display().to_string());
     let mut commands = vec![("again", done.again.clone())];
-    if !arguments.verbose {
+    let outcome = &done.report.outcome;
+    let has_only_waits =
+        arguments.trace != TraceMode::None && outcome.record.violations.is_empty() && !outcome.story.waits.is_empty();
+    if has_only_waits {
+        commands.push(("why", format!("show {directory} --why wait:1")));
+    }
+    if !arguments.verbose && !(has_only_waits && done.conclusion() == Conclusion::Pass) {
         commands.push(("more", format!("{} --verbose", done.again)));
     }
     if done.report.outcome.record.violations.is_empty()
@@ -185,11 +191,6 @@ fn next_commands(arguments: &Run, path: &Path, case: &Case, done: &FinishedRun) 
         commands.push(("logs", format!("show {directory} --output")));
     }
     if arguments.trace != TraceMode::None {
-        let has_only_waits =
-            done.report.outcome.record.violations.is_empty() && !done.report.outcome.story.waits.is_empty();
-        if has_only_waits {
-            commands.push(("why", format!("show {directory} --why wait:1")));
-        }
         commands.extend(trace_commands(&done.report, &directory));
     }
     if done.conclusion() != Conclusion::Fail || programs::fails_at_start(&done.report.outcome.record) {

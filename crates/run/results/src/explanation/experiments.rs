@@ -6,6 +6,9 @@ use state::story::FiredFault;
 
 use super::{Explanation, Fix, Step, StepKind};
 
+/// The length above which a fault's step leaves out the roles of its node, which the story has.
+const MAX_ROLES_LENGTH: usize = 40;
+
 /// The result of repeating a run with fewer faults.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -107,9 +110,10 @@ impl Explanation {
             return;
         }
         for fault in self.faults.iter().flat_map(|faults| &faults.needed) {
+            let roles = if fault.roles.len() <= MAX_ROLES_LENGTH { fault.roles.as_str() } else { "" };
             let step = Step {
                 kind: StepKind::Fault,
-                text: format!("fault: {}{}", fault.action, fault.roles),
+                text: format!("fault: {}{roles}", fault.action),
                 remark: format!("at {}", format_time(fault.at)),
                 at: Some(fault.at),
                 event: Some(fault.event),
@@ -118,7 +122,7 @@ impl Explanation {
             let index = self
                 .steps
                 .iter()
-                .position(|other| (other.at, other.event.unwrap_or(u64::MAX)) > (step.at, fault.event));
+                .position(|other| other.at > step.at || (other.at == step.at && other.kind != step.kind));
             self.steps.insert(index.unwrap_or(self.steps.len()), step);
         }
     }

@@ -85,6 +85,11 @@ impl Tracker {
                 holders.insert(event.node, offset);
                 return Some(if leading { LifeEvent::Appended(offset, leader_epoch) } else { LifeEvent::Replicated });
             }
+            // A replaced disk has no event. Its copy is known to be gone once the offset has another record.
+            EventKind::Appended { .. } if is_holder => {
+                holders.remove(&event.node);
+                return None;
+            }
             EventKind::ProduceAcked { partition, acks, .. } if is_holder => {
                 let isr = partitions.isrs.get(&(partition, event.node)).copied();
                 return Some(LifeEvent::Confirmed { acks, isr, is_only_copy: holders.len() == 1 });
@@ -93,9 +98,10 @@ impl Tracker {
                 self.is_committed = true;
                 return Some(LifeEvent::Committed);
             }
-            EventKind::BecameLeader { partition, leader_epoch, .. }
-                if !holders.is_empty() && !holders.contains_key(&event.node) =>
+            EventKind::BecameLeader { partition, leader_epoch, log_end, .. }
+                if !holders.is_empty() && (!holders.contains_key(&event.node) || (is_holder && log_end <= offset)) =>
             {
+                holders.remove(&event.node);
                 let is_unclean = partitions.unclean_epochs.contains(&(partition, leader_epoch));
                 return Some(LifeEvent::LedWithout { is_unclean });
             }

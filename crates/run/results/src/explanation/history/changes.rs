@@ -1,7 +1,7 @@
 //! Finds and words the events that change a partition, a queue, or a client's access to one.
 
 use figures::text::broker_ids;
-use trace::{Event, EventKind, Subject, broker_name};
+use trace::{Event, EventKind, Partition, Subject, broker_name};
 
 /// Whether the event changes the leader or the replicas of this partition or queue, or shows that it refuses writes.
 pub(super) fn is_change_of(place: Subject, event: &Event) -> bool {
@@ -67,11 +67,23 @@ pub(super) fn starts_reader(place: Subject, event: &Event) -> bool {
     }
 }
 
+/// Whether the node of this event was also the partition's previous leader.
+fn has_led_before(events: &[Event], event: &Event, partition: Partition) -> bool {
+    let earlier = &events[..events.partition_point(|other| other.id < event.id)];
+    let previous = earlier
+        .iter()
+        .rfind(|it| matches!(it.kind, EventKind::BecameLeader { partition: own, .. } if own == partition));
+    previous.is_some_and(|previous| previous.node == event.node)
+}
+
 /// The event as a sentence. `None` for an event that changes nothing of the above.
-pub(super) fn describe(event: &Event) -> Option<String> {
+pub(super) fn describe(events: &[Event], event: &Event) -> Option<String> {
     use EventKind as K;
     let node = event.node;
     Some(match &event.kind {
+        K::BecameLeader { partition, isr, .. } if has_led_before(events, event, *partition) => {
+            format!("{node} leads {partition} in a new epoch, with the ISR {}", broker_ids(*isr))
+        }
         K::BecameLeader { partition, isr, .. } => {
             format!("{node} becomes the leader of {partition}, with the ISR {}", broker_ids(*isr))
         }

@@ -17,15 +17,16 @@ pub(super) fn follow(events: &[Event], records: &[Id]) -> Vec<Vec<Moment>> {
     let readers = Readers::of(events);
     let moments = |steps: &[LifeStep]| {
         let is_confirmed = steps.iter().any(|step| matches!(step.what, LifeEvent::Confirmed { .. }));
+        let is_replicated = steps.iter().any(|step| step.what == LifeEvent::Replicated);
         // The leader's side of an acknowledgement says more than the producer's.
         let steps = steps.iter().filter(|step| !is_confirmed || step.what != LifeEvent::Acknowledged);
-        steps.filter_map(|step| moment(step, readers.get(events[step.index].node))).collect()
+        steps.filter_map(|step| moment(step, readers.get(events[step.index].node), is_replicated)).collect()
     };
     life::follow(events, &ids).iter().map(|trail| moments(&trail.steps)).collect()
 }
 
-/// `reader` is that of the step's node.
-fn moment(step: &LifeStep, reader: Option<trace::Name>) -> Option<Moment> {
+/// `reader` is that of the step's node. `is_replicated` says whether a follower has a copy at any time.
+fn moment(step: &LifeStep, reader: Option<trace::Name>, is_replicated: bool) -> Option<Moment> {
     let new = |role, verb: &str, rest: &str| Moment::new(step.index, role, verb, rest);
     let read = |role, verb: &str, rest: &str| Moment { reader, ..new(role, verb, rest) };
     Some(match step.what {
@@ -36,7 +37,7 @@ fn moment(step: &LifeStep, reader: Option<trace::Name>) -> Option<Moment> {
         LifeEvent::Confirmed { acks: -1, isr: Some(isr), .. } => {
             new(Role::Promised, "acknowledges", &format!(", with the ISR {}", broker_ids(isr)))
         }
-        LifeEvent::Confirmed { acks: 1, is_only_copy: true, .. } => {
+        LifeEvent::Confirmed { acks: 1, is_only_copy: true, .. } if !is_replicated => {
             new(Role::Promised, "acknowledges", " with acks=1, before any follower has a copy")
         }
         LifeEvent::Confirmed { .. } => new(Role::Promised, "acknowledges", ""),

@@ -230,7 +230,7 @@ fn step(event: &Event, kind: StepKind, text: String) -> Step {
 /// The step of any event.
 fn observe(run: Observed<'_>, event: &Event, kind: StepKind) -> Step {
     let general = || format!("{}: {}", event.node, state::describe(run.system, &event.kind));
-    step(event, kind, changes::describe(event).unwrap_or_else(general))
+    step(event, kind, changes::describe(run.events, event).unwrap_or_else(general))
 }
 
 /// Sorts the steps, and leaves out those in the middle of too many. The failed step stays.
