@@ -68,11 +68,12 @@ fault = [{ at = "5.1s", kind = "kill-client", node = "mailer", down = "2s" }]"#;
 
 #[test]
 #[ignore = "slow"]
-fn a_group_that_waits_for_a_slow_consumer_is_put_down_to_the_poll_interval() {
+fn a_group_that_waits_for_a_slow_consumer_gets_that_fault_as_its_cause_and_no_timeout() {
     let folder = Folder::new("fixes-slow");
     assert_status(&folder, "run rebalance-storm --variant eager --out run", 0);
     let text = assert_status(&folder, "show run --why wait:1", 0);
-    assert!(text.contains("max.poll.interval.ms = ") && !text.contains("session.timeout.ms"), "{text}");
+    // With the default of max.poll.interval.ms, the slow members make a partition wait even longer.
+    assert!(text.contains("cause: Of the 2 faults, slow-consumer") && !text.contains("fix:"), "{text}");
 }
 
 #[test]

@@ -77,7 +77,7 @@ fn summary(output: &Output) -> Value {
 fn count_results(folder: &Path) -> usize {
     let text = fs::read_to_string(folder.join("results.jsonl")).unwrap_or_default();
     let lines = text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
-    lines.filter(|line| line["record"]["explanation"]["faults"].is_null()).count()
+    lines.filter(|line| line["explanation"]["faults"].is_null()).count()
 }
 
 #[test]

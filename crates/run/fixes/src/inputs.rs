@@ -23,9 +23,9 @@ pub fn find_inputs(worker: &mut Worker, job: &Job<'_>, report: &mut Report) {
     let sim::Outcome { record, odd_inputs, .. } = &report.outcome;
     let is_odd = |input: &&OddInput| job.plan.phases.odd_only.as_ref().is_none_or(|names| names.contains(&input.name));
     let inputs: Vec<&OddInput> = odd_inputs.iter().filter(is_odd).collect();
-    let Some(violation) = worst_violation(record).filter(|_| record.conclusion() == Conclusion::Fail) else { return };
+    let Some(violation) = worst_violation(record) else { return };
     // A run on an original takes minutes.
-    if inputs.is_empty() || job.plan.original.is_selected() {
+    if record.conclusion() != Conclusion::Fail || inputs.is_empty() || job.plan.original.is_selected() {
         return;
     }
     let mut runs = Runs { worker, job, first: report, inputs, count: 0 };
@@ -39,7 +39,7 @@ pub fn find_inputs(worker: &mut Worker, job: &Job<'_>, report: &mut Report) {
 /// The length of a further run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Length {
-    /// It ends soon after its last odd input, and so only suggests an input.
+    /// The run ends soon after its last odd input, and so only suggests an input.
     Short,
     Planned,
     /// The services get all the time that they had in the first run, since its failure is reported.

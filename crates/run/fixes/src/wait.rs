@@ -30,24 +30,20 @@ pub fn shorter(value: Duration, floor: Duration, wait: &Wait) -> Option<String> 
     is_worth_trying.then(|| format!("{seconds}s"))
 }
 
-/// Returns each setting of a client to its default. Times above their default are left to [`shorter`].
+/// Returns each setting of a client that is no time to its default.
 pub fn with_defaults(plan: &Plan, client: &Candidate, config: &Config) -> Vec<Candidate> {
     let mut settings = Vec::new();
     for (name, value) in config.given() {
         let Some(setting) = plan::find_setting(plan.system(), config.scope(), name) else { continue };
-        let is_time = setting.kind == Kind::Milliseconds;
         let default = match setting.default.value() {
-            default if default == *value => continue,
-            Value::Integer(default) if is_time && matches!(value, Value::Integer(given) if *given > default) => {
-                continue;
-            }
+            default if default == *value || setting.kind == Kind::Milliseconds => continue,
             Value::Unset => String::new(),
             default => default.to_string(),
         };
-        settings.push(((setting.kind != Kind::Text, !is_time), client.clone().config((name, &default))));
+        settings.push((setting.kind != Kind::Text, client.clone().config((name, &default))));
     }
-    // A text names a node or a place, and so decides whom the client waits for. A short timeout makes it start over.
-    settings.sort_by_key(|(rank, _)| *rank);
+    // A text names a node or a place, and so decides whom the client waits for.
+    settings.sort_by_key(|(is_other, _)| *is_other);
     settings.into_iter().map(|(_, candidate)| candidate).collect()
 }
 

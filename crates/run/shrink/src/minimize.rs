@@ -11,7 +11,7 @@ struct Progress<T> {
     kept: Vec<T>,
     /// The items before this index have not been tried yet.
     untried: usize,
-    /// The number of items that the next test leaves out. It doubles after a success, so a long list needs few tests.
+    /// The number of items that the next test leaves out. It doubles after a success and is quartered after a failure, so a long list needs few tests.
     step: usize,
 }
 
@@ -26,7 +26,7 @@ impl<T: Clone> Progress<T> {
     fn after(&self, has_sufficed: bool) -> Progress<T> {
         let (kept, untried, step) = match self.candidate() {
             Some(candidate) if has_sufficed => (candidate, self.untried - self.step, 2 * self.step),
-            _ if self.step > 1 => (self.kept.clone(), self.untried, 1),
+            _ if self.step > 1 => (self.kept.clone(), self.untried, self.step / 4),
             _ => (self.kept.clone(), self.untried.saturating_sub(1), 1),
         };
         // Leaving out all untried items at once mostly fails, since the whole list suffices.

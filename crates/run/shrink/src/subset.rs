@@ -20,7 +20,7 @@ pub struct RunFault<'a> {
 pub enum Nodes {
     /// By its selectors. Another broker may then have the role.
     Selected,
-    /// It hits the nodes that it hit in the run.
+    /// The fault hits the nodes that it hit in the run.
     Pinned,
 }
 

@@ -75,7 +75,9 @@ impl<'a> Causes<'a> {
             reasons.push(event);
             let cause = self.event(event.cause).filter(|cause| cause.id < event.id);
             let mut ending = self.find_election(event);
-            if let Some(cause) = cause.filter(|_| ending.is_empty()) {
+            if ending.is_empty()
+                && let Some(cause) = cause
+            {
                 ending = self.find_silence(cause, event);
             }
             if is_fault(event) || !ending.is_empty() {

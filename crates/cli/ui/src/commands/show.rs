@@ -42,12 +42,12 @@ pub fn show(arguments: &Show) -> Result<Status, CliError> {
             _ => {}
         }
         print_journey(&mut out, &events, selector)?;
-        match violation.filter(|_| selector.starts_with("violation:")) {
-            Some(report) => {
+        match violation {
+            Some(report) if selector.starts_with("violation:") => {
                 out.flush()?;
                 StoredRun::open(arguments, &header, &events)?.explain_violation(report)?;
             }
-            None => print_causes(&mut out, system, &events, selector)?,
+            _ => print_causes(&mut out, system, &events, selector)?,
         }
     } else if let Some(at) = arguments.at.filter(|_| arguments.stacks || arguments.query.is_some()) {
         return super::show_inside::show_at(arguments, &events, at);

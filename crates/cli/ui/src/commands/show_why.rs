@@ -31,8 +31,10 @@ impl<'a> StoredRun<'a> {
     pub fn open(arguments: &'a Show, header: &'a Header, events: &'a [Event]) -> Result<StoredRun<'a>, CliError> {
         let verdict = if arguments.trace.is_dir() { directory::read_verdict(&arguments.trace)? } else { None };
         // The story of a part of a run would have wrong waits.
-        let plan = input::plan_of(header).filter(|_| header.dropped == 0);
-        let story = plan.map_or_else(Story::default, |plan| sim::story(&plan, events));
+        let story = match input::plan_of(header) {
+            Some(plan) if header.dropped == 0 => sim::story(&plan, events),
+            _ => Story::default(),
+        };
         Ok(StoredRun { arguments, header, events, story, verdict })
     }
 

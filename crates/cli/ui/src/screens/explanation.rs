@@ -147,9 +147,9 @@ mod tests {
         let fix = Some(Fix { text: "word ".repeat(200), ..Fix::default() });
         let explanation = Explanation { cause: "word ".repeat(200), fix, steps, ..Explanation::default() };
         let mut screen = Screen::default();
-        add(&mut screen, &explanation, Layout { indent: "  ", max_lines: 9 });
+        add(&mut screen, &explanation, Layout { indent: "  ", max_lines: 11 });
         let text = screen.render(false);
-        assert_eq!(text.lines().count(), 9, "{text}");
+        assert_eq!(text.lines().count(), 11, "{text}");
         assert!(text.contains("> 안") && text.contains("fault: kill") && text.contains("word ...\n"), "{text}");
         assert!(text.lines().all(|line| width(line) <= WIDTH + 4), "{text}");
     }

@@ -35,7 +35,9 @@ pub fn up_to_verdict(report: &Report, verbose: bool) -> Screen {
         screen.table(&table.render_to_fit());
         screen.blank();
     }
-    if let Some(system) = report.outcome.system.filter(|_| !report.outcome.services.is_empty()) {
+    if let Some(system) = report.outcome.system
+        && !report.outcome.services.is_empty()
+    {
         screen.table(&services(&report.outcome.services, system));
         note_missing_confirms(&mut screen, [report]);
         screen.blank();
@@ -52,12 +54,10 @@ pub fn up_to_verdict(report: &Report, verbose: bool) -> Screen {
         screen.blank();
     }
     // The verdict explains the first check that is missing, and a failure may be the cause of all.
-    match verbose {
-        true => checks(&mut screen, Vec::from_iter(report.outcome.record.checks.for_display()).iter()),
-        false => checks(
-            &mut screen,
-            report.outcome.record.checks.missing().skip(1).filter(|_| report.outcome.record.incomplete),
-        ),
+    if verbose {
+        checks(&mut screen, Vec::from_iter(report.outcome.record.checks.for_display()).iter());
+    } else if report.outcome.record.incomplete {
+        checks(&mut screen, report.outcome.record.checks.missing().skip(1));
     }
     warnings(&mut screen, "", &report.outcome.warnings);
     if let Some(programs) = &report.programs {

@@ -12,7 +12,8 @@ impl Explanation {
     /// Begins the cause with the inputs, and the steps with their first difference. Of the other steps, those with a line stay.
     #[must_use]
     pub fn with_inputs(mut self, search: &InputSearch) -> Explanation {
-        let Some(first) = search.inputs.first().filter(|_| search.signatures.contains(&self.signature)) else {
+        let inputs = if search.signatures.contains(&self.signature) { search.inputs.as_slice() } else { &[] };
+        let Some(first) = inputs.first() else {
             self.cause = format!("{} No odd input was shown to cause this.", self.cause).trim_start().to_owned();
             return self;
         };

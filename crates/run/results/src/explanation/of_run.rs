@@ -56,7 +56,8 @@ impl Explanation {
             return if record.verdict == Verdict::Pass && record.flows.is_empty() { harms.worst() } else { None };
         };
         let fails_otherwise = violation.expected && record.verdict != Verdict::Pass;
-        let has_only_reason = violation.oracle == Program::SLUG && !record.causes.contains_key(&violation.signature);
+        let may_have_cause = plan.phases.sends_odd_inputs || record.causes.contains_key(&violation.signature);
+        let has_only_reason = violation.oracle == Program::SLUG && !may_have_cause;
         if record.verdict == Verdict::Error || has_only_reason || fails_otherwise {
             return None;
         }

@@ -120,7 +120,10 @@ pub fn follow(events: &[Event], records: &[RecordId]) -> Vec<Trail> {
             continue;
         }
         let offsets = partitions.apply(event);
-        let Some(partition) = event.kind.partition().filter(|_| !offsets.is_empty()) else { continue };
+        if offsets.is_empty() {
+            continue;
+        }
+        let Some(partition) = event.kind.partition() else { continue };
         for ((_, offset), records) in by_offset.range((partition, offsets.start)..(partition, offsets.end)) {
             for &record in records {
                 trackers[record].on_partition_event(index, event, *offset, &partitions, &readers);

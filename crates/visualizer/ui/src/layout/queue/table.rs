@@ -137,7 +137,7 @@ pub fn members(state: &ClusterState, queue: &QueueState) -> Vec<(Name, MemberRol
 pub struct QueueMember {
     /// The broker.
     pub node: Name,
-    /// Its role, in the words of its kind of cluster.
+    /// The broker's role, in the words of its kind of cluster.
     pub role: &'static str,
     /// Whether the role already says that its process is down.
     pub is_shown_down: bool,
