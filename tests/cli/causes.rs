@@ -22,7 +22,7 @@ fn one_line(text: &str) -> String {
 }
 
 fn stored_explanation(folder: &Folder, run: &str) -> Value {
-    let verdict: Value = serde_json::from_str(&folder.read(&format!("{run}/verdict.json"))).unwrap();
+    let verdict: Value = serde_json::from_str(&folder.read(format!("{run}/verdict.json"))).unwrap();
     verdict["explanation"].clone()
 }
 

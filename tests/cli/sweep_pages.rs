@@ -6,7 +6,7 @@ use crate::support::{Folder, assert_status};
 /// The body of the page of a folder.
 fn page_of(folder: &Folder, results: &str) -> String {
     assert_status(folder, &format!("report {results} --text-only"), 0);
-    folder.read(&format!("{results}/report.html")).split_once("<body>").unwrap().1.to_owned()
+    folder.read(format!("{results}/report.html")).split_once("<body>").unwrap().1.to_owned()
 }
 
 fn assert_has(text: &str, parts: &[&str]) {

@@ -53,7 +53,7 @@ impl Activity {
     pub fn errors(&self, is_included: impl Fn(&Line) -> bool) -> Vec<(&Line, PrintedError)> {
         let mut by_node: sorted::Map<Name, Vec<&Line>> = sorted::Map::new();
         for line in self.lines.iter().filter(|line| is_included(line)) {
-            by_node.entry(line.node).or_insert(Vec::new()).push(line);
+            by_node.entry(line.node).or_default().push(line);
         }
         let mut errors = Vec::new();
         for lines in by_node.values() {

@@ -174,7 +174,9 @@ fn next_commands(arguments: &Run, path: &Path, case: &Case, done: &FinishedRun) 
     if has_only_waits {
         commands.push(("why", format!("show {directory} --why wait:1")));
     }
-    if !arguments.verbose && !(has_only_waits && done.conclusion() == Conclusion::Pass) {
+    // After a run that passes, the cause of a wait says more than the details.
+    let suggests_wait = has_only_waits && done.conclusion() == Conclusion::Pass;
+    if !arguments.verbose && !suggests_wait {
         commands.push(("more", format!("{} --verbose", done.again)));
     }
     if done.report.outcome.record.violations.is_empty()

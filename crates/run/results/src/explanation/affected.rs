@@ -51,14 +51,12 @@ impl Affected {
             let place = (record.place.topic_or_queue(), record.place.partition());
             numbers.entry((place, unit, sender)).or_default().push(number);
         }
-        let entry = |(((name, partition), unit, sender), numbers): (
-            ((Option<trace::Name>, Option<trace::Partition>), Unit, &str),
-            Vec<u64>,
-        )| {
+        let mut entries = Vec::new();
+        for (((name, partition), unit, sender), numbers) in numbers {
             let place = partition.map(|it| it.to_string()).or(name.map(|it| it.to_string())).unwrap_or_default();
-            Affected { place, sender: sender.to_owned(), ..Affected::of_numbers(unit, numbers) }
-        };
-        numbers.into_iter().map(entry).collect()
+            entries.push(Affected { place, sender: sender.to_owned(), ..Affected::of_numbers(unit, numbers) });
+        }
+        entries
     }
 
     /// Numbers without a place.

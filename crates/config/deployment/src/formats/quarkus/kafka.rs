@@ -116,7 +116,7 @@ fn settings(channel: &Channel<'_, '_>, reader: &mut Reader<'_>) -> Result<Settin
                 let text = format!("`{written}` has no effect, because the connector passes it on under this name");
                 reader
                     .ineffective
-                    .push(Message::new(entry.location.clone(), text).about(&written).help(format!("write `{dotted}`")));
+                    .push(Message::new(entry.location.clone(), text).about(written).help(format!("write `{dotted}`")));
             }
         }
     }

@@ -102,7 +102,7 @@ impl Group<'_> {
 
     /// Appends the duration of a single member's trouble.
     fn with_duration(&self, trouble: &str) -> String {
-        match &self.members[..] {
+        match self.members {
             [only] => only.node.with_duration(trouble),
             _ => trouble.to_owned(),
         }
