@@ -27,7 +27,7 @@ use crate::fold::{Blocked, ClusterState};
 use crate::obstacles::{Diagnosis, StopTimes};
 use crate::story::{Statement, Wait};
 
-pub(crate) const SECOND: u64 = 1_000_000_000;
+const SECOND: u64 = 1_000_000_000;
 /// A shorter wait gets no line. An ordinary failover takes less.
 const MIN_STALL_NS: u64 = 10 * SECOND;
 /// The number of shorter waits that a story keeps as data.

@@ -3,7 +3,6 @@
 use serde::{Deserialize, Serialize};
 
 use super::Statement;
-use crate::stalls::SECOND;
 
 /// A time in which a client made no progress, or too little.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -43,7 +42,7 @@ pub struct WaitSetting {
 impl Wait {
     /// The end, in nanoseconds.
     pub fn end(&self) -> u64 {
-        self.at + self.seconds * SECOND
+        self.at + self.seconds * 1_000_000_000
     }
 
     /// The time in which both this wait and one of another run keep the same client from the same work, in nanoseconds.

@@ -169,7 +169,7 @@ fn show_violations(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
 fn show_causes(scene: &Scene, inspection: &Inspection, ui: &mut Ui, commands: &mut Vec<Command>) {
     let steps = &inspection.why;
     // The explanation of a violation says more than the chain of one event.
-    let (title, is_open) = if inspection.explanation.is_some() { ("Recorded causes", false) } else { ("Why", true) };
+    let (title, is_open) = if inspection.explanation.is_some() { ("Chain of events", false) } else { ("Why", true) };
     section(ui, title, &counted(steps.len() as u64, "step"), is_open, |ui| {
         let mut seen = std::collections::BTreeSet::new();
         let mut repeats = 0;
