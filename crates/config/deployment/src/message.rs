@@ -33,7 +33,7 @@ pub struct Message {
     /// The setting of durability, replication or timeouts that a run ignores, if the remark is about one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ignored_setting: Option<Box<str>>,
-    /// What a line without effect is about. It ends the id of its finding, which users store, so it must not change.
+    /// The subject of a line without effect. It ends the id of its finding, which users store, so it must not change.
     #[serde(skip)]
     pub subject: Option<Box<str>>,
 }

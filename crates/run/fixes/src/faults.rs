@@ -57,7 +57,8 @@ fn size_in(report: &Report, plan: &Plan, harm: &Harm, explanation: &Explanation)
         Harm::Violation { signature, .. } => {
             let violation = record.violations.iter().find(|it| it.signature == *signature)?;
             let other = Explanation::of_violation(plan, record, story, violation);
-            other.count.filter(|_| other.wait.is_some() == explanation.wait.is_some())
+            let has_same_unit = other.wait.is_some() == explanation.wait.is_some();
+            if has_same_unit { other.count } else { None }
         }
     }
 }

@@ -105,7 +105,7 @@ impl Runs<'_> {
         // With the cache, a crash loop would be repeated from the start.
         let is_cached = length == Length::Short || odd.is_empty() || !self.first.fails_at_start();
         let job = Job {
-            checkpoints: self.job.checkpoints.filter(|_| is_cached),
+            checkpoints: if is_cached { self.job.checkpoints } else { None },
             repeats_failure: true,
             retries: retries.iter().filter(is_kept).cloned().collect(),
             ..Job::new(&plan, self.job.timeout)

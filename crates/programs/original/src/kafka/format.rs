@@ -51,9 +51,10 @@ impl Formatted {
     pub fn files(&self, plan: &Plan, role: Role) -> Vec<(String, Vec<u8>)> {
         let meta = format!("version=1\ncluster.id={CLUSTER_ID}\nnode.id={}\n", role.id());
         let directories = broker::log_dirs("data", plan.machines().log_dirs() as usize);
-        let directories = directories.iter().filter(|_| plan.quorum().controllers > 0);
+        let directories = if plan.quorum().controllers > 0 { directories } else { Vec::new() };
         let of_metadata = self.0.iter().map(|(path, content)| (format!("data/{}", path.display()), content.clone()));
-        let of_all = directories.map(|directory| (format!("{directory}/{META_PROPERTIES}"), meta.clone().into_bytes()));
+        let of_all =
+            directories.iter().map(|directory| (format!("{directory}/{META_PROPERTIES}"), meta.clone().into_bytes()));
         of_all.chain(of_metadata).collect()
     }
 }

@@ -81,7 +81,7 @@ impl Violation {
     pub fn all_of(record: &RunRecord, explanation: Option<&Explanation>, service: &str) -> Vec<Violation> {
         let mut all: Vec<Violation> = Vec::new();
         // The run's own explanation has the odd inputs already, which `explain` adds after the cause.
-        let explanation = explanation.filter(|_| record.odd_inputs.is_none());
+        let explanation = if record.odd_inputs.is_some() { None } else { explanation };
         for (number, it) in (1..).zip(&record.violations).filter(|(_, it)| !it.expected) {
             if all.iter().any(|known| known.signature == it.signature) {
                 continue;

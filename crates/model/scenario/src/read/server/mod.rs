@@ -93,7 +93,8 @@ fn server(reader: &mut Reader, table: &mut Table<'_>, is_plan: bool) -> Server {
     let path = server.path.as_deref().unwrap_or_default();
     server.path = text(reader, table, keys::PATH.name(), path);
     // A stored plan that names a data folder must still open, and changes only a copy of it.
-    server.settings = settings(reader, table, server.preset.filter(|_| !is_plan && server.program.container.is_none()));
+    let preset = if is_plan || server.program.container.is_some() { None } else { server.preset };
+    server.settings = settings(reader, table, preset);
     account(reader, table, &mut server);
     server
 }

@@ -74,7 +74,7 @@ pub(super) fn steps(run: Observed<'_>, selection: &Selection<'_>, evidence: &Evi
     let mut candidates = (0..first.moments.len()).filter(|index| shape.is_done_by(first.moments[*index].role));
     // The first copy decides the order.
     let harmful = if shape == Shape::Reordered { candidates.next() } else { candidates.next_back() };
-    let cause = evidence.cause.filter(|_| own.is_some()).map(|cause| cause.id.0);
+    let cause = if own.is_some() { evidence.cause.map(|cause| cause.id.0) } else { None };
     steps.extend(context.iter().map(|event| observe(run, event, StepKind::Unusual)));
     if let Some(overtaker) = overtaker.map(|_| &histories[1]) {
         let stored = overtaker.moments.iter().find(|moment| moment.role == Role::Stored);

@@ -66,7 +66,7 @@ impl Model {
         Life { record, steps, fates, lost, aborted: abort.is_some() }
     }
 
-    /// What each reader of the partition did with a record.
+    /// The progress of each of the partition's readers with a record.
     fn progress(&self, partition: Partition, trail: &Trail) -> BTreeMap<Name, ReaderProgress> {
         let mut readers = self.readers_of(partition);
         for event in self.events() {
