@@ -1,7 +1,7 @@
-//! Runs the load on a complete Odradek cluster with all oracles.
+//! Runs the load on a complete Odradek cluster with all oracles, through the program that `ODRADEK` names.
 
-use odradek_scenario::Scenario;
-use odradek_sim::RunRequest;
+use std::process::{Command, Stdio};
+use std::{env, fs};
 
 use crate::{PRODUCERS, VALUE};
 
@@ -46,13 +46,19 @@ process = "0ms"
 config = {{ auto.offset.reset = "earliest", max.poll.records = 5000 }}
 [phases]
 warmup = "4s"
-chaos = "2s"
+chaos = "20s"
 settle = "6s"
 "#
     );
-    let scenario = Scenario::parse("compared.toml", &text, &Default::default()).unwrap_or_else(|error| panic!("{error}"));
-    let plan = scenario.resolve(1, None).unwrap_or_else(|error| panic!("{error}"));
-    let record = odradek_sim::run(&plan, RunRequest::default()).expect("a run").record;
-    assert!(record.violations.is_empty(), "{}", record.reason);
-    record.records.acked
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let (scenario, out) = (folder.path().join("compared.toml"), folder.path().join("run"));
+    fs::write(&scenario, text).expect("the folder is writable");
+    let program = env::var("ODRADEK").unwrap_or(concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/release/odradek").into());
+    let mut command = Command::new(&program);
+    command.arg("run").arg(scenario).args(["--trace", "none", "--out"]).arg(&out).stdout(Stdio::null());
+    let status = command.status().unwrap_or_else(|error| panic!("cannot run {program}: {error}"));
+    assert!(status.success(), "the run ended with {status}");
+    let verdict = fs::read(out.join("verdict.json")).expect("a run writes its verdict");
+    let verdict: serde_json::Value = serde_json::from_slice(&verdict).expect("the verdict is JSON");
+    verdict["records"]["acked"].as_u64().expect("the verdict counts the records")
 }

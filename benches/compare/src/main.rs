@@ -2,13 +2,16 @@
 //!
 //! Eight producers each send 5,000 records of 100 bytes per second, in batches of 1, 10, 100 and 1,000, and one
 //! consumer reads them all. The runs alternate, so that other load on the machine affects all of them equally. Usage:
-//! `cargo run --release [ROUNDS]`.
+//! `cargo run --release [ROUNDS [BATCH]...]`, after `cargo build --release` in the repository's root.
 
 mod cluster;
 mod messages;
 mod single;
 
 use std::time::Duration;
+
+use nix::sys::resource::{UsageWho, getrusage};
+use nix::sys::time::TimeValLike;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -19,8 +22,8 @@ const SEND_INTERVAL: Duration = Duration::from_micros(200);
 /// The size of a record's value in bytes.
 const VALUE: usize = 100;
 /// The total number of records, for the subjects that have no scenario.
-const RECORDS: u64 = 240_000;
-/// The batch sizes to measure, in records.
+const RECORDS: u64 = 960_000;
+/// The batch sizes to measure by default, in records.
 const BATCHES: [u64; 4] = [1, 10, 100, 1000];
 
 /// A system to compare: its name, and a function that runs it and returns the number of records acknowledged and read.
@@ -33,10 +36,13 @@ const SUBJECTS: [Subject; 4] = [
     ("bare messages", messages::run),
 ];
 
-/// Returns the CPU time that this process has used.
+/// Returns the CPU time that this process and its finished children have used.
 fn cpu_time() -> Duration {
-    let time = rustix::time::clock_gettime(rustix::time::ClockId::ProcessCPUTime);
-    Duration::new(time.tv_sec as u64, time.tv_nsec as u32)
+    let microseconds = [UsageWho::RUSAGE_SELF, UsageWho::RUSAGE_CHILDREN].map(|who| {
+        let usage = getrusage(who).expect("the arguments are valid");
+        (usage.user_time() + usage.system_time()).num_microseconds().unsigned_abs()
+    });
+    Duration::from_micros(microseconds.iter().sum())
 }
 
 /// Returns records per second of CPU time.
@@ -52,11 +58,13 @@ fn median(samples: &mut [f64]) -> f64 {
 }
 
 fn main() {
-    let rounds = std::env::args().nth(1).map_or(5, |rounds| rounds.parse().expect("a number of rounds"));
+    let mut numbers = std::env::args().skip(1).map(|argument| argument.parse::<u64>().expect("a number"));
+    let rounds = numbers.next().unwrap_or(5);
+    let batches: Vec<u64> = if numbers.len() == 0 { BATCHES.into() } else { numbers.collect() };
     println!("Records per core-second, median of {rounds} (least to most); the ratio is to madsim-rdkafka.\n");
     println!("| records a batch | {} |", SUBJECTS.map(|(name, _)| name).join(" | "));
     println!("|---|{}", "---|".repeat(SUBJECTS.len()));
-    for batch in BATCHES {
+    for batch in batches {
         let mut samples = SUBJECTS.map(|_| Vec::new());
         for _ in 0..rounds {
             for ((_, run), samples) in SUBJECTS.iter().zip(&mut samples) {
