@@ -165,19 +165,25 @@ impl ReplicaLog {
         self.end = to;
     }
 
+    /// The offset below which a truncation to `to` leaves the files as they are. Kafka's `truncateFullyAndStartAt` deletes all
+    /// segments, and syncs neither the new one nor the directory. After a power loss, such a log may begin again at 0.
+    pub fn kept_by_truncation(&self, to: i64) -> i64 {
+        if (self.start..=self.end).contains(&to) { to } else { 0 }
+    }
+
     pub(super) fn truncate(&mut self, to: i64) {
-        let from = self.end;
+        let (from, kept) = (self.end, self.kept_by_truncation(to));
         if to > from {
             // A full truncation: the log restarts at the leader's log start offset.
             self.batches.clear();
             self.start = to;
         }
         self.drop_from(to);
-        self.flushed = self.flushed.min(to);
-        if to < from {
-            let earlier = self.truncation.unwrap_or(Truncation { to, from, flushed_since: false });
+        self.flushed = self.flushed.min(kept);
+        if kept < from {
+            let earlier = self.truncation.unwrap_or(Truncation { to: kept, from, flushed_since: false });
             self.truncation =
-                Some(Truncation { to: earlier.to.min(to), from: earlier.from.max(from), flushed_since: false });
+                Some(Truncation { to: earlier.to.min(kept), from: earlier.from.max(from), flushed_since: false });
         }
     }
 

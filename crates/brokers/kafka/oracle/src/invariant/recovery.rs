@@ -53,7 +53,8 @@ impl Oracle for Recovery {
             EventKind::Truncated { to, .. } => {
                 let broker = ctx.world.node(event.node).and_then(|node| node.broker);
                 if let Some(known) = broker.and_then(|broker| self.acknowledged.at(index).get_mut(&broker)) {
-                    *known = (*known).min(*to);
+                    let replica = ctx.world.replica(index, event.node);
+                    *known = (*known).min(replica.map_or(*to, |replica| replica.log.kept_by_truncation(*to)));
                 }
             }
             _ => {}
@@ -124,6 +125,22 @@ mod tests {
         let mut run = new_run();
         run.flush_every_message().commit(2).produce_acked(1, 0).elect(2, &[2, 3]).delete_replica(1);
         run.become_follower_at(1, 0).crash(1).restart(1, 0).assert_passes();
+    }
+
+    #[test]
+    fn log_that_was_truncated_fully_may_be_empty_after_a_power_loss_until_it_is_flushed() {
+        for restart_offset in [2, 49] {
+            let truncated = || {
+                let mut run = new_run();
+                run.flush_every_message().commit(12).produce_acked(1, 0).flush(1, 12).elect(2, &[2, 3]);
+                run.log_start(1, 5).truncate(1, restart_offset).log_start(1, restart_offset);
+                run
+            };
+            truncated().power_loss(1).restart(1, 0).assert_passes();
+            let mut flushed = truncated();
+            flushed.flush(1, restart_offset).flush(1, restart_offset).power_loss(1).restart(1, 0);
+            flushed.assert_violations(&["lost/after-power-loss"]);
+        }
     }
 
     #[test]
