@@ -8,6 +8,7 @@ use trace::{EventKind, Name, Partition};
 use wire::kafka::ErrorCode;
 
 use super::super::Shared;
+use super::super::position::PartitionState;
 use super::coordinator::{Commit, CommitFailure, Group, RequestContext};
 use super::offsets::{CommitOffset, commit_request, fetch_request};
 use crate::config::{GroupProtocol, Library};
@@ -17,29 +18,25 @@ use crate::network::timeout_at;
 /// The number of times that librdkafka repeats a request other than Produce.
 const LIBRDKAFKA_RETRIES: u32 = 2;
 
+fn consumed_offset(state: &PartitionState) -> Option<(Partition, CommitOffset)> {
+    let position = state.consumed()?;
+    Some((state.partition, CommitOffset { offset: position.offset, leader_epoch: position.epoch.unwrap_or(-1) }))
+}
+
 impl Shared {
     /// The current position of each partition: just after the last record that poll returned.
     pub(in crate::consumer) fn consumed_offsets(&self) -> BTreeMap<Partition, CommitOffset> {
-        let partitions = self.partitions.borrow();
-        let consumed_offsets = partitions.iter().filter_map(|(partition, state)| {
-            let position = state.consumed()?;
-            let leader_epoch = position.epoch.unwrap_or(-1);
-            Some((*partition, CommitOffset { offset: position.offset, leader_epoch }))
-        });
-        consumed_offsets.collect()
+        self.partitions.borrow().values().filter_map(consumed_offset).collect()
     }
 
     /// The offsets of a commit that names none. Java's consumer commits every position. librdkafka leaves out those that are
     /// committed already (`rd_kafka_topic_partition_list_set_offsets`), so it never renews the offset of a quiet partition.
     fn offsets_to_commit(&self) -> BTreeMap<Partition, CommitOffset> {
-        let mut offsets = self.consumed_offsets();
-        if self.config.client.library == Library::Librdkafka {
-            let partitions = self.partitions.borrow();
-            offsets.retain(|partition, it| {
-                partitions.get(partition).is_some_and(|state| state.committed != Some(it.offset))
-            });
+        if self.config.client.library != Library::Librdkafka {
+            return self.consumed_offsets();
         }
-        offsets
+        let has_moved = |state: &&PartitionState| state.consumed().map(|position| position.offset) != state.committed;
+        self.partitions.borrow().values().filter(has_moved).filter_map(consumed_offset).collect()
     }
 
     /// With `enable.auto.commit`, commits the records returned by earlier polls once the interval has passed.

@@ -112,6 +112,22 @@ fn each_record_of_a_queued_batch_times_out_on_its_own() {
 }
 
 #[test]
+fn a_record_times_out_although_an_earlier_batch_has_only_younger_records_left() {
+    let mut model = model(|_| {});
+    model.topic_is_missing = true;
+    for (partition, pause) in [(0, 500), (1, 5_000), (0, 0)] {
+        model.send(partition);
+        model.advance(pause);
+    }
+    // The records were sent at 0, 0.5 and 5.5 s, and the timeout is 10 s.
+    for (pause, remaining) in [(4_500, 2), (500, 1)] {
+        model.advance(pause);
+        model.run_sender();
+        assert_eq!(model.core.records(), remaining);
+    }
+}
+
+#[test]
 fn after_a_timeout_the_rest_of_a_stored_batch_is_sent_again_in_a_new_epoch() {
     let mut model = model(|config| config.flaws.resends_in_doubt = true);
     model.send(0);

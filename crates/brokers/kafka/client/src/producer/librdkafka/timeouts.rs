@@ -35,7 +35,9 @@ impl ProducerCore {
     /// Fails the records that have timed out, in the queues whose scan is due or whose leader takes requests.
     pub(in crate::producer) fn expire_records(&mut self, now: Time, cluster: &dyn Cluster) -> Effects {
         let (mut effects, timeout) = (Effects::default(), self.config.delivery_timeout);
-        if self.batches.oldest().is_none_or(|(_, batch)| batch.created + timeout > now) {
+        // A batch that has lost its first records is younger than later batches, so each queue is examined.
+        let mut first_batches = self.queues.iter().filter_map(|queue| queue.waiting.front());
+        if first_batches.all(|id| self.batches[id].created + timeout > now) {
             return effects;
         }
         for index in 0..self.queues.len() {
