@@ -4,10 +4,21 @@ use plan::Plan;
 use trace::{Name, NodeName};
 
 use super::{Activity, Key, Work};
+use crate::Table;
 use crate::fold::ClusterState;
 use crate::obstacles::Diagnosis;
 
 pub(crate) fn list_activities(plan: &Plan, state: &ClusterState, activities: &mut Vec<Activity>) {
+    if state.queueing.queues.is_empty() {
+        return;
+    }
+    let mut first_readers: Table<&str, &str> = Table::default();
+    for consumer in &plan.consumers {
+        for queue in &consumer.topics {
+            first_readers.entry(queue).or_insert(&consumer.name);
+        }
+    }
+    let has_unconfirmed_publisher = plan.producers.iter().flat_map(|it| &it.publisher).any(|it| !it.confirms);
     for (name, queue) in state.queueing.queues.iter().filter(|(_, queue)| !queue.deleted) {
         let key =
             |subject: &str, work, node| Key { subject: Name::new(subject), work, target: *name, partition: None, node };
@@ -32,12 +43,10 @@ pub(crate) fn list_activities(plan: &Plan, state: &ClusterState, activities: &mu
             queue.blocked.values().for_each(|blocked| sending.add_writes(blocked, state.at));
             activities.push(sending);
         }
-        let planned = plan.consumers.iter().find(|it| it.topics.iter().any(|queue| queue == name.as_str()));
         let subscribed = || queue.consumers.values().next().map(|it| NodeName::of(it.client).group());
-        let Some(reader) = planned.map(|it| it.name.as_str()).or_else(subscribed) else { continue };
+        let Some(reader) = first_readers.get(name.as_str()).copied().or_else(subscribed) else { continue };
         // Messages wait in front of a queue that is unavailable, and a publisher without confirms does not notice.
-        let has_unconfirmed_publisher = || plan.producers.iter().flat_map(|it| &it.publisher).any(|it| !it.confirms);
-        if queue.depth() > 0 || (has_unconfirmed_publisher() && state.diagnose_queue(*name).is_some()) {
+        if queue.depth() > 0 || (has_unconfirmed_publisher && state.diagnose_queue(*name).is_some()) {
             // A message that expires or is dropped for the queue's length is no progress of the reader.
             let settled = [trace::RemovalReason::Acked, trace::RemovalReason::Rejected];
             let done = settled.iter().filter_map(|reason| queue.removed.get(reason)).sum();

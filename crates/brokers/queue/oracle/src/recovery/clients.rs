@@ -8,6 +8,7 @@ use trace::Name;
 
 use super::connections::{Connection, Connections, Holder};
 use super::health::TimedHealth;
+use super::used_queues::UsedQueues;
 use super::{ServingBrokers, Step, Wait};
 use crate::ledger::Ledger;
 
@@ -23,17 +24,14 @@ pub(super) struct ClientCheck<'a> {
 impl ClientCheck<'_> {
     pub fn add_waits(&self, waits: &mut Vec<Wait>) {
         let (context, queues) = (&self.ledger.context, &self.ledger.state.queueing.queues);
+        let used = UsedQueues::new(self.ledger);
         for (client, connection) in self.connections.open().filter(|(client, _)| !context.is_program(*client)) {
             let Some(since) = self.served_since(client, connection.broker) else { continue };
             if context.publisher(client).is_some() {
-                waits.extend(self.check_publisher(client, connection, since));
+                waits.extend(self.check_publisher(client, connection, since, &used));
             } else if !self.may_be_blocked(client) {
-                let consumes = |queue: Name| match context.topic_subscription(queue) {
-                    Some(subscription) => subscription.node == client.as_str(),
-                    None => context.consumers_of(queue).iter().any(|it| it.as_str() == service_of(client)),
-                };
-                for (name, queue) in queues.iter().filter(|(name, _)| consumes(**name)) {
-                    waits.extend(self.check_consumer(client, connection, since, (*name, queue)));
+                for queue in used.consumed_by(client) {
+                    waits.extend(self.check_consumer(client, connection, since, (queue, &queues[&queue])));
                 }
             }
         }
@@ -81,7 +79,7 @@ impl ClientCheck<'_> {
         if is_first { self.ledger.context.broker.command_timeout(self.timeouts) } else { 0 }
     }
 
-    fn check_publisher(&self, client: Name, connection: &Connection, since: u64) -> Option<Wait> {
+    fn check_publisher(&self, client: Name, connection: &Connection, since: u64, used: &UsedQueues) -> Option<Wait> {
         let cluster = &self.ledger.state.queueing;
         let publisher = cluster.publishers.get(&client).filter(|it| it.blocked.pending() > 0)?;
         if cluster.brokers.values().any(|view| !view.alarms.is_empty()) {
@@ -91,14 +89,10 @@ impl ClientCheck<'_> {
         let mut from = if publisher.is_blocked_by_alarm { since.max(self.serving.disconnected_by) } else { since };
         let mut limit = 0;
         // One queue that does not respond stops the whole channel.
-        // The plan does not say which messages reach a queue that a program has declared.
-        let is_unplanned = |name: Name| self.ledger.context.queue(name).is_none();
-        for (name, _) in
-            cluster.queues.iter().filter(|(name, queue)| queue.blocked.contains_key(&client) || is_unplanned(**name))
-        {
-            self.serving.leaders.get(name)?;
-            from = from.max(self.reaches_leader_from(connection, *name));
-            limit = limit.max(self.deletion_timeout(*name)).max(self.command_timeout(connection, *name));
+        for queue in used.published_to_by(client) {
+            self.serving.leaders.get(&queue)?;
+            from = from.max(self.reaches_leader_from(connection, queue));
+            limit = limit.max(self.deletion_timeout(queue)).max(self.command_timeout(connection, queue));
         }
         Some(Wait::new(Step::Confirm, None, Some(client), from, limit))
     }

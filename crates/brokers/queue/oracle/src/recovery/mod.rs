@@ -14,6 +14,7 @@ mod clients;
 mod connections;
 mod health;
 mod timer;
+mod used_queues;
 
 use judge::{RecoveryTimeouts, ViolationDraft};
 use sorted::Map;
