@@ -44,7 +44,9 @@ fn run_without_forgetting(plan: &Plan) -> Outcome {
 fn assert_same_results(one: &Outcome, other: &Outcome) {
     assert_eq!(one.record.reason, other.record.reason);
     assert_eq!((&one.record.records, &one.record.fates), (&other.record.records, &other.record.fates));
-    assert_eq!(one.tables(), other.tables());
+    let (tables, other_tables) = (one.tables(), other.tables());
+    tables.lines().zip(other_tables.lines()).for_each(|(line, other)| assert_eq!(line, other));
+    assert_eq!(tables.len(), other_tables.len());
 }
 
 #[test]
@@ -67,6 +69,48 @@ fn the_loss_of_forgotten_records_is_reported_with_their_histories() {
     let outcome = run(&plan);
     assert_eq!((outcome.record.verdict, &outcome.retries), (Verdict::Fail, &vec![Retry::FindingInBatch]));
     assert!(outcome.record.records.lost > 50_000, "{:?}", outcome.record.records);
+}
+
+/// About 40,000 messages, of which the checks forget most. The failover redelivers some.
+fn message_stream(system: &str, set: &[&str]) -> Plan {
+    let (brokers, leader) = if system == "rabbitmq" { (3, "leader(q)") } else { (2, "primary") };
+    let text = format!(
+        r#"
+        schema = 1
+        name = "stream"
+        intent = "Many messages are consumed."
+        cluster = {{ system = "{system}", brokers = {brokers} }}
+        queue = [{{ name = "q" }}]
+        producer = [{{ name = "p", count = 20, queue = "q", rate = "25/s", value = "20B" }}]
+        consumer = [{{ name = "c", count = 3, queues = ["q"], process = "1ms", prefetch = 200 }}]
+        phases = {{ warmup = "5s", chaos = "60s", settle = "30s" }}
+        fault = [{{ id = "f", at = "40s", kind = "crash", node = "{leader}", down = "3s" }}]"#
+    );
+    resolve_text(&text, set, 1)
+}
+
+#[test]
+#[ignore = "slow"]
+fn forgotten_messages_are_counted_as_if_they_had_their_histories() {
+    for system in ["rabbitmq", "activemq"] {
+        let plan = message_stream(system, &[]);
+        let outcome = run(&plan);
+        assert_eq!((outcome.record.verdict, &outcome.retries), (Verdict::Pass, &vec![]), "{system}");
+        assert!(outcome.record.records.acked > 33_000, "{:?}", outcome.record.records);
+        assert_same_results(&outcome, &run_without_forgetting(&plan));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_harm_after_messages_were_forgotten_is_reported_with_all_histories() {
+    let plan = message_stream(
+        "activemq",
+        &["consumer.c.ack=auto", "fault.f.kind=kill-client", "fault.f.node=c-0", "consumer.c.process=5ms"],
+    );
+    let outcome = run(&plan);
+    assert_eq!((outcome.record.verdict, &outcome.retries), (Verdict::Fail, &vec![Retry::FindingInBatch]));
+    assert_same_results(&outcome, &run_without_forgetting(&plan));
 }
 
 #[test]

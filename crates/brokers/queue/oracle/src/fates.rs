@@ -34,6 +34,10 @@ impl QueueTally {
     /// One row for each queue. Its `reader` lists the queue's consumers.
     pub(crate) fn fate_rows(&self) -> Vec<FateRow> {
         let mut rows: Map<Name, FateRow> = Map::new();
+        for (queue, totals) in &self.finished.totals.queues {
+            let acked = totals.records.acked;
+            rows.insert(*queue, FateRow { acked, counts: [(Fate::Processed, acked)].into(), ..self.empty_row(*queue) });
+        }
         for account in &self.accounts {
             let Some(MessageFate { queue, fate, why, event }) = self.fate(account) else { continue };
             let row = rows.entry(queue).or_insert_with(|| self.empty_row(queue));

@@ -57,6 +57,11 @@ impl QueueTally {
         accounts.map(|account| (account, &self.ledger.messages[account.message]))
     }
 
+    /// The queues for which [`QueueTally::messages_in`] has any.
+    pub(crate) fn queues_with_messages(&self) -> impl Iterator<Item = Name> {
+        self.index().messages_by_queue.keys().copied()
+    }
+
     /// The messages that were routed to a queue, or have a step in it.
     pub(crate) fn messages_in(&self, queue: Name) -> impl Iterator<Item = &MessageLife> + Clone {
         listed(&self.index().messages_by_queue, queue).iter().map(|position| &self.ledger.messages[*position])

@@ -1,8 +1,8 @@
 //! Feeds the events of a run on a queue broker to its oracles.
 
 use judge::{
-    ActiveFault, ChangedBody, ClusterJudge, ClusterTally, Context, EndOfRun, FateRow, Finding, Findings, KnownCause,
-    KnownCauses, OracleStats, Traffic, ViolationDraft, Visibility,
+    ActiveFault, ChangedBody, ClusterJudge, ClusterTally, Context, EndOfRun, Fate, FateRow, Finding, Findings,
+    KnownCause, KnownCauses, OracleStats, Traffic, ViolationDraft, Visibility,
 };
 use plan::QueueOracleId;
 use trace::{Event, EventId, EventKind, EventRange, Name};
@@ -11,7 +11,7 @@ use super::accounting::{Account, Disposition};
 use super::broker::Broker;
 use super::ledger::Ledger;
 use super::recovery::Recovery;
-use super::{MessageLife, QueueTally, checks};
+use super::{MessageLife, QueueTally, checks, finished};
 
 /// The state at the end of a run.
 pub(crate) struct FinalContext<'a> {
@@ -95,9 +95,16 @@ pub(crate) trait QueueOracle {
     /// Checks an event against the ledger before it. A change that a new leader reports again is left out.
     fn observe(&mut self, _event: &Event, _ledger: &Ledger, _findings: &mut Findings) {}
 
-    /// Runs the checks that need the end of the run.
+    /// Frees what the oracle keeps about messages that are no longer in the ledger.
+    fn forget(&mut self, _ledger: &Ledger) {}
+
+    /// Runs the checks that need the end of the run. The oracles after `liveness` judge single messages, and in a long run
+    /// also get each set of finished ones, before it is forgotten.
     fn finish(&mut self, _ctx: &FinalContext, _findings: &mut Findings) {}
 }
+
+/// The least number of published messages after which the finished ones are forgotten again.
+const FORGET_INTERVAL: usize = 1 << 14;
 
 struct OracleSlot {
     id: QueueOracleId,
@@ -126,6 +133,8 @@ pub struct QueueJudge {
     changed_bodies: Vec<ChangedBody>,
     fates: Vec<FateRow>,
     harmed: Vec<judge::HarmedRecord>,
+    /// The number of messages in the ledger at which the finished ones are forgotten; `None` if all keep their histories.
+    forget_at: Option<usize>,
 }
 
 impl QueueJudge {
@@ -155,6 +164,7 @@ impl QueueJudge {
             changed_bodies: Vec::new(),
             fates: Vec::new(),
             harmed: Vec::new(),
+            forget_at: None,
         }
     }
 
@@ -186,6 +196,40 @@ impl QueueJudge {
             recovery.observe(event, &tally.ledger);
         }
         tally.observe(event);
+        if self.forget_at.is_some_and(|count| tally.ledger.messages.len() >= count) {
+            self.forget(event);
+        }
+    }
+
+    #[cold]
+    fn forget(&mut self, event: &Event) {
+        self.forget_at = None;
+        if !self.is_regular() {
+            return;
+        }
+        let end = &EndOfRun { now: event.at, last_event: event.id, ..EndOfRun::default() };
+        let (context, slots) = (&self.context, &mut self.slots);
+        self.tally.forget_finished(event.at, |tally| {
+            let ctx = FinalContext { end, context, ledger: &tally.ledger, tally, changed_bodies: &[], is_stuck: false };
+            let judges_messages =
+                |slot: &&mut OracleSlot| slot.id > QueueOracleId::Liveness && slot.id <= QueueOracleId::OutOfOrder;
+            let out = &mut Vec::new();
+            for OracleSlot { oracle, stats, .. } in slots.iter_mut().filter(judges_messages) {
+                oracle.finish(&ctx, &mut Findings { stats, context, out, causes: &NoKnownCauses });
+            }
+            let is_processed = |account| tally.fate(account).is_some_and(|it| it.fate == Fate::Processed);
+            out.is_empty() && tally.accounts.iter().all(is_processed)
+        });
+        self.slots.iter_mut().for_each(|slot| slot.oracle.forget(&self.tally.ledger));
+        // A backlog is examined again only when as many new messages have come.
+        let kept = self.tally.ledger.messages.len();
+        self.forget_at = Some(kept + kept.max(FORGET_INTERVAL));
+    }
+
+    /// Whether no oracle has found anything to explain, and no event has concerned a forgotten message.
+    fn is_regular(&self) -> bool {
+        self.slots.iter().all(|slot| slot.stats.violations + slot.stats.allowed == 0)
+            && self.tally.agrees_with_finished()
     }
 }
 
@@ -201,6 +245,16 @@ impl ClusterJudge for QueueJudge {
 
     fn context(&self) -> &Context {
         &self.context
+    }
+
+    fn allow_forgetting(&mut self) {
+        if finished::is_possible(&self.tally.ledger.context) {
+            self.forget_at = Some(FORGET_INTERVAL);
+        }
+    }
+
+    fn lacks_history(&self) -> bool {
+        !self.tally.finished.is_empty() && !self.is_regular()
     }
 
     fn set_input_time(&mut self, ns: u64) {

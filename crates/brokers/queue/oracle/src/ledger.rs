@@ -1,6 +1,6 @@
 //! Records the history that the accounting and the oracles of queues need.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use judge::{Abandonments, QueueContext, Visibility};
 use sorted::{Map, Set};
@@ -51,8 +51,8 @@ pub(crate) struct Ledger {
     pub managed: Managed,
     /// The messages that consumers gave up on, by queue and id.
     pub abandonments: Abandonments<(Name, u64)>,
-    /// The queue and entry of each copy that a primary of ActiveMQ has reported.
-    reported_entries: BTreeSet<(Name, u64)>,
+    /// By queue and entry, the message of each copy that a primary of ActiveMQ has reported.
+    reported_entries: Table<(Name, u64), u64>,
     /// For each removal at a length limit, the number of ready messages and held dead letters just before it.
     backlogs: Map<EventId, u64>,
     /// The state when the final read began.
@@ -122,7 +122,7 @@ impl Ledger {
             program_settlements: BTreeMap::new(),
             managed: Managed::default(),
             abandonments: Abandonments::default(),
-            reported_entries: BTreeSet::new(),
+            reported_entries: Table::default(),
             backlogs: Map::new(),
             before_verify: None,
         }
@@ -201,12 +201,12 @@ impl Ledger {
     }
 
     fn is_reported(&self, event: &Event) -> bool {
-        matches!(event.kind, EventKind::MessageEnqueued { queue, entry, .. } if self.reported_entries.contains(&(queue, entry)))
+        matches!(event.kind, EventKind::MessageEnqueued { queue, entry, .. } if self.reported_entries.contains_key(&(queue, entry)))
     }
 
     fn record_storage(&mut self, id: u64, step: MessageStep, event: &Event) {
         if let EventKind::MessageEnqueued { queue, entry, .. } = event.kind {
-            self.reported_entries.insert((queue, entry));
+            self.reported_entries.insert((queue, entry), id);
         }
         let Some(queue) = step.queue.filter(|_| step.kind == StepKind::Enqueued || step.is_receipt()) else { return };
         if self.history(queue).is_none_or(|history| history.stored.is_none())
@@ -220,8 +220,8 @@ impl Ledger {
     /// A primary can end between storing a message and reporting it. Such a copy counts as enqueued by the next primary.
     fn record_recovery(&mut self, queue: Name, entries: &[(u64, u64)], event: &Event) {
         for &(entry, message) in entries {
-            let kind =
-                if self.reported_entries.insert((queue, entry)) { StepKind::Enqueued } else { StepKind::Recovered };
+            let is_new = self.reported_entries.insert((queue, entry), message).is_none();
+            let kind = if is_new { StepKind::Enqueued } else { StepKind::Recovered };
             let step = MessageStep { event: event.id, at: event.at, node: event.node, queue: Some(queue), kind };
             self.record_step(message, step, event);
         }
@@ -300,6 +300,11 @@ impl Ledger {
             }
             _ => {}
         }
+    }
+
+    /// Forgets the copies of the messages that have no history any more.
+    pub fn forget_entries(&mut self) {
+        self.reported_entries.retain(|_, message| self.messages.contains_key(message));
     }
 
     /// The state at the end of settle, before the final read stops consumers and empties the queues.

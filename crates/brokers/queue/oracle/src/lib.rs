@@ -8,6 +8,7 @@ mod checks;
 mod context;
 mod failures;
 mod fates;
+mod finished;
 mod harmed;
 mod history;
 mod index;
@@ -25,6 +26,7 @@ mod rules;
 mod tally;
 #[cfg(test)]
 mod tests;
+mod totals;
 mod unfinished;
 mod waits;
 

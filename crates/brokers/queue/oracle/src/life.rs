@@ -162,6 +162,12 @@ impl MessageLife {
         })
     }
 
+    /// The first delivery from the queue, and its time since the message was published.
+    pub(crate) fn first_receipt(&self, queue: Name) -> Option<(&MessageStep, u64)> {
+        let step = self.steps_in(queue).find(|step| step.is_receipt())?;
+        Some((step, step.at.saturating_sub(self.steps[0].at)))
+    }
+
     /// The number of times that the message was published.
     pub fn attempts(&self) -> usize {
         self.steps.iter().filter(|step| step.kind == StepKind::Published).count()

@@ -43,15 +43,34 @@ pub(crate) fn first_deliveries<'a>(
     }
     deliveries.sort_unstable_by_key(|delivery| delivery.step.event);
     let mut newest = Table::default();
-    for FirstDelivery { message, queue, step, overtaken_by } in &mut deliveries {
-        let subscription = ledger.subscription(*queue, step.node, step.event).map(|it| it.began);
-        let key = (*queue, step.node, subscription, ledger.messages[*message].publisher);
-        let newest = newest.entry(key).or_insert((step.event, *message));
-        if newest.1 > *message {
-            *overtaken_by = Some(*newest);
+    for delivery in &mut deliveries {
+        let own = (delivery.step.event, delivery.message);
+        let newest = newest.entry(stream_of(ledger, delivery)).or_insert(own);
+        if newest.1 > delivery.message {
+            delivery.overtaken_by = Some(*newest);
         } else {
-            *newest = (step.event, *message);
+            *newest = own;
         }
     }
     deliveries
+}
+
+/// The deliveries among which there is an order.
+#[derive(PartialEq, Eq, Hash)]
+pub(crate) struct Stream {
+    publisher: Option<Name>,
+    queue: Name,
+    consumer: Name,
+    /// The event with which the subscription began.
+    subscription: Option<EventId>,
+}
+
+pub(crate) fn stream_of(ledger: &Ledger, delivery: &FirstDelivery) -> Stream {
+    let FirstDelivery { message, queue, step, .. } = *delivery;
+    Stream {
+        publisher: ledger.messages[message].publisher,
+        queue,
+        consumer: step.node,
+        subscription: ledger.subscription(queue, step.node, step.event).map(|it| it.began),
+    }
 }

@@ -14,11 +14,16 @@ use crate::ledger::Ledger;
 /// A queue and one of its entries.
 type EntryKey = (Name, u64);
 
+struct Removal {
+    event: EventId,
+    message: u64,
+}
+
 #[derive(Default)]
 pub struct StoredRemovals {
     /// The removals of each primary that may not be stored yet, in order.
-    pending: Map<Name, VecDeque<(EntryKey, EventId)>>,
-    stored: BTreeMap<EntryKey, EventId>,
+    pending: Map<Name, VecDeque<(EntryKey, Removal)>>,
+    stored: BTreeMap<EntryKey, Removal>,
 }
 
 impl StoredRemovals {
@@ -26,8 +31,9 @@ impl StoredRemovals {
     pub fn observe(&mut self, event: &Event, ledger: &Ledger) {
         match event.kind {
             EventKind::PrimaryChanged { .. } => drop(self.pending.remove(&event.node)),
-            EventKind::MessageRemoved { queue, entry, .. } => {
-                self.pending.entry(event.node).or_default().push_back(((queue, entry), event.id));
+            EventKind::MessageRemoved { queue, entry, message, .. } => {
+                let removal = Removal { event: event.id, message };
+                self.pending.entry(event.node).or_default().push_back(((queue, entry), removal));
             }
             // A dead letter is enqueued before it is stored.
             EventKind::MessageEnqueued { queue, message, .. }
@@ -38,7 +44,7 @@ impl StoredRemovals {
                     .get(&message)
                     .filter(|life| ledger.context.is_persistent(life) && !ledger.context.is_from_program(life));
                 if let Some((life, pending)) = life.zip(self.pending.get_mut(&event.node)) {
-                    let count = pending.partition_point(|(_, removal)| *removal < life.steps[0].event);
+                    let count = pending.partition_point(|(_, removal)| removal.event < life.steps[0].event);
                     self.stored.extend(pending.drain(..count));
                 }
             }
@@ -48,6 +54,11 @@ impl StoredRemovals {
 
     /// The event that removed the entry, if that removal is stored.
     pub fn find(&self, queue: Name, entry: u64) -> Option<EventId> {
-        self.stored.get(&(queue, entry)).copied()
+        self.stored.get(&(queue, entry)).map(|removal| removal.event)
+    }
+
+    /// Forgets the removals of the messages that have no history any more.
+    pub fn forget(&mut self, ledger: &Ledger) {
+        self.stored.retain(|_, removal| ledger.messages.contains_key(&removal.message));
     }
 }

@@ -246,6 +246,8 @@ fn check_publishers(ctx: &FinalContext, unavailable: &Set<Name>, findings: &mut 
     let settle_began = state.phase.filter(|(phase, _)| *phase == Phase::Settle).map_or(state.at, |(_, at)| at);
     let (texts, flow_control) = (ledger.context.texts(), ctx.broker().flow_control(ctx));
     let (mut violations, mut last_messages) = (Grouped::default(), Map::new());
+    // Only a message with an outcome is forgotten.
+    findings.count_checks(ctx.tally.finished.totals.total.acked as usize);
     for life in ledger.messages.values().filter(|life| !life.queues.iter().any(|queue| unavailable.contains(queue))) {
         let (first, process) = (life.steps[0], state.nodes.get(&life.steps[0].node));
         let has_run_since = process.is_some_and(|it| it.up && it.started_at <= first.at);

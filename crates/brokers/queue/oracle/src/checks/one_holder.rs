@@ -95,6 +95,10 @@ impl QueueOracle for OneHolder {
         }
     }
 
+    fn forget(&mut self, ledger: &Ledger) {
+        self.removals.forget(ledger);
+    }
+
     fn finish(&mut self, ctx: &FinalContext, findings: &mut Findings) {
         if !ctx.context.is_requested(QueueOracleId::OneHolder.slug()) {
             return;
