@@ -54,21 +54,23 @@ thread_local! {
 impl Name {
     /// Interns `text` permanently. For text from clients, see [`Name::bounded`].
     pub fn new(text: &str) -> Name {
-        let digest = digest(text);
-        let slot = (digest ^ (digest >> 32)) as usize % CACHE_SIZE;
-        CACHE.with(|cache| match cache[slot].get().filter(|name| name.as_str() == text) {
-            Some(name) => name,
-            None => {
-                let name = Name::intern(text, digest);
-                cache[slot].set(Some(name));
-                name
-            }
-        })
+        Name::cached(text, |digest| Some(Name::intern(text, digest))).expect("the text was interned")
     }
 
     /// Returns the name of `text` only if it is already interned, so that lookups of untrusted text use no memory.
     pub fn known(text: &str) -> Option<Name> {
-        INDEX.lock().expect("the name index lock is not poisoned").get(text).copied()
+        Name::cached(text, |_| INDEX.lock().expect("the name index lock is not poisoned").get(text).copied())
+    }
+
+    /// Looks in this thread's cache, and otherwise calls `find` with the text's digest.
+    #[inline]
+    fn cached(text: &str, find: impl FnOnce(u64) -> Option<Name>) -> Option<Name> {
+        let digest = digest(text);
+        let slot = (digest ^ (digest >> 32)) as usize % CACHE_SIZE;
+        CACHE.with(|cache| {
+            let hit = cache[slot].get().filter(|name| name.as_str() == text);
+            hit.or_else(|| find(digest).inspect(|name| cache[slot].set(Some(*name))))
+        })
     }
 
     /// Interns untrusted text that is used only in events, such as a znode's path. Once the limit from

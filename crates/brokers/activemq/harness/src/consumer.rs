@@ -6,11 +6,11 @@ use std::rc::Rc;
 use activemq_broker::Flaw;
 use amqp_client::v10::{Attach, Role, SenderSettleMode, attach_request};
 use amqp_client::{Connection, Delivery, Error, ErrorKind, Event, Target};
+use futures_util::future::join_all;
 use harness::context::RunState;
 use host::{BoxFuture, Host};
 use plan::{Ack, ActiveMqClient, Plan, Receiver};
 use queue_harness::consumer::{CLOSE_TIMEOUT, Consumer};
-use queue_harness::services::join_all;
 use trace::{EventId, EventKind, Name};
 
 use super::consumer_audit::ConsumerAudit;
@@ -69,9 +69,8 @@ impl Service<'_> {
         let process = self.process;
         let Some(mut cause) = process.unless_stopped(process.state.wait_for_setup(process.host)).await else { return };
         while let Some(connection) = process.unless_stopped(link.connect(cause)).await {
-            let subscriptions =
-                self.inputs.iter().map(|input| Box::pin(self.stay_subscribed(&connection, input)) as BoxFuture<'_, ()>);
-            link.monitor(&connection, join_all(subscriptions.collect())).await;
+            let subscriptions = self.inputs.iter().map(|input| self.stay_subscribed(&connection, input));
+            link.monitor(&connection, join_all(subscriptions)).await;
             let Some(error) = process.unless_stopped(connection.closed()).await else { return };
             cause = error.cause;
         }

@@ -45,24 +45,6 @@ pub fn broker_list(ids: &[i32]) -> BrokerList {
     BrokerList::new(ids.iter().copied().filter(|id| (1..=255).contains(id)).take(BrokerList::CAPACITY))
 }
 
-/// Runs all futures concurrently and returns their outputs in input order.
-pub async fn join_all<F: Future>(futures: impl IntoIterator<Item = F>) -> Vec<F::Output> {
-    let mut running: Vec<Pin<Box<F>>> = futures.into_iter().map(Box::pin).collect();
-    let mut outputs: Vec<Option<F::Output>> = running.iter().map(|_| None).collect();
-    poll_fn(|context| {
-        let mut pending = false;
-        for (future, output) in running.iter_mut().zip(&mut outputs).filter(|(_, output)| output.is_none()) {
-            match future.as_mut().poll(context) {
-                Poll::Ready(value) => *output = Some(value),
-                Poll::Pending => pending = true,
-            }
-        }
-        if pending { Poll::Pending } else { Poll::Ready(()) }
-    })
-    .await;
-    outputs.into_iter().map(|output| output.expect("each future has finished")).collect()
-}
-
 /// Drives `background` in the same task for as long as `main` runs, and returns the output of `main`.
 pub async fn run_beside<T>(background: impl Future<Output = ()>, main: impl Future<Output = T>) -> T {
     let mut background = pin!(background);
@@ -183,18 +165,6 @@ mod tests {
     fn broker_list_drops_ids_that_it_cannot_hold() {
         assert_eq!(broker_list(&[3, -1, 256, 0, 1]), BrokerList::new([3, 1]));
         assert_eq!(broker_list(&(1..=20).collect::<Vec<i32>>()).len(), BrokerList::CAPACITY);
-    }
-
-    #[test]
-    fn joined_results_come_in_the_order_of_their_futures() {
-        let (slow_sender, slow) = tokio::sync::oneshot::channel();
-        let (fast_sender, fast) = tokio::sync::oneshot::channel();
-        let mut joined = pin!(join_all([slow, fast]));
-        let mut context = Context::from_waker(Waker::noop());
-        fast_sender.send(2).unwrap();
-        assert!(joined.as_mut().poll(&mut context).is_pending());
-        slow_sender.send(1).unwrap();
-        assert_eq!(joined.as_mut().poll(&mut context), Poll::Ready(vec![Ok(1), Ok(2)]));
     }
 
     #[test]

@@ -6,12 +6,11 @@
 use std::cell::Cell;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use harness::context::RunContext;
 use host::{BoxFuture, Host, Time};
 use plan::{Core, Plan};
 use trace::{DrainOutcome, EventId, EventKind, Name, broker_name};
-
-use super::services::join_all;
 
 /// The name of the node that performs the final read.
 pub(crate) const AUDITOR: &str = "auditor";
@@ -78,7 +77,7 @@ impl<'a> Audit<'a> {
         let mut readers = std::pin::pin!(join_all(readers));
         tokio::select! {
             biased;
-            () = &mut readers => {}
+            _ = &mut readers => {}
             () = self.wait_until_done() => {}
         }
         for (queue, status) in &self.queues {

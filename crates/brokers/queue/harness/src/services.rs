@@ -1,13 +1,11 @@
 //! Starts and stops the services of a run on a queue broker.
 
-use std::future::poll_fn;
-use std::task::Poll;
 use std::time::Duration;
 
 use harness::context::{RunContext, RunState, SETUP_POLL_INTERVAL};
 use harness::judge::Judge;
 use harness::topology::nodes_of;
-use host::{BoxFuture, Host};
+use host::Host;
 use plan::{Plan, Producer};
 use program_harness::was_declared;
 use trace::EventId;
@@ -68,13 +66,4 @@ pub(crate) async fn stop_services(run: &RunContext, cause: EventId) {
     for node in nodes {
         world.kill(node, cause);
     }
-}
-
-/// Polls the futures in their order until all have completed.
-pub async fn join_all(mut futures: Vec<BoxFuture<'_, ()>>) {
-    poll_fn(|cx| {
-        futures.retain_mut(|future| future.as_mut().poll(cx).is_pending());
-        if futures.is_empty() { Poll::Ready(()) } else { Poll::Pending }
-    })
-    .await;
 }

@@ -2,12 +2,12 @@
 
 use std::cell::RefCell;
 
+use futures_util::future::join_all;
 use harness::context::RunState;
 use harness::services::failing;
 use host::{BoxFuture, Host};
 use plan::{Ack, Plan};
 use queue_harness::consumer::{CLOSE_TIMEOUT, Consumer};
-use queue_harness::services::join_all;
 use queue_harness::worker;
 use rabbitmq_client::{AMQPValue, Channel, Connection, Delivery, Error, Event, FieldTable, Sender, request};
 use trace::{EventId, EventKind, Name, Settlement};
@@ -46,8 +46,8 @@ impl Service<'_> {
             return;
         };
         while let Some(connection) = self.process.unless_stopped(link.connect(cause)).await {
-            let subscription = |queue| Box::pin(self.stay_subscribed(&connection, queue)) as BoxFuture<'_, ()>;
-            join_all(failing::sources(self.consumer).into_iter().map(subscription).collect()).await;
+            let subscription = |queue| self.stay_subscribed(&connection, queue);
+            join_all(failing::sources(self.consumer).into_iter().map(subscription)).await;
             let Some(error) = self.process.unless_stopped(connection.closed()).await else { return };
             cause = error.cause;
         }

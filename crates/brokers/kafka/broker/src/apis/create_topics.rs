@@ -4,6 +4,7 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use trace::EventId;
 use uuid::Uuid;
 use wire::kafka::messages::create_topics_request::CreatableTopic;
@@ -15,7 +16,7 @@ use super::config_entries::{BrokerSettings, DescribeOptions};
 use super::topics::{MAX_PARTITIONS_PER_REQUEST, Topics, check_partition_limit};
 use crate::metadata::store::{ConfigOverrides, ConfigResource, NewTopic, ReplicaAssignment, StoreError};
 use crate::request::{ApiError, Context, Reply};
-use crate::util::{check_topic_name, duplicates, join_all};
+use crate::util::{check_topic_name, duplicates};
 
 /// The result for one topic.
 type Outcome = Result<CreatedTopic, ApiError>;

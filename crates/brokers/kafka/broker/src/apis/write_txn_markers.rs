@@ -1,5 +1,6 @@
 //! WriteTxnMarkers: appends the commit or abort markers that a transaction coordinator sends to this leader.
 
+use futures_util::future::join_all;
 use trace::EventId;
 use wire::batch::{EndTransactionMarker, MarkerKind};
 use wire::kafka::messages::write_txn_markers_response::{
@@ -11,7 +12,7 @@ use crate::coordinator::transactions::TransactionCoordinator;
 use crate::coordinator::transactions::completion::{TRANSACTIONS_V2_TAG, write_marker};
 use crate::partitions::append::Marker;
 use crate::request::{Context, Reply};
-use crate::util::{code, join_all};
+use crate::util::code;
 
 /// Writes a transaction's markers to all its partitions at once, and responds when all are replicated.
 pub async fn handle(

@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::io;
 use std::rc::Rc;
 
+use futures_util::future::join_all;
 use host::{Disk, Open};
 use log::Log;
 use log::checkpoint::{self, Offsets};
@@ -15,7 +16,6 @@ use super::table::{DELETED_SUFFIX, Partitions};
 use crate::Flaw;
 use crate::config::TopicSettings;
 use crate::fatal::FatalError;
-use crate::util::join_all;
 
 /// The default of `index.interval.bytes`.
 const INDEX_INTERVAL_BYTES: usize = 4096;
@@ -242,8 +242,6 @@ impl Partitions {
 
     fn insert(&self, replica: Replica) -> Rc<Replica> {
         let replica = Rc::new(replica);
-        let Partition { topic, .. } = replica.partition;
-        self.topic_names.borrow_mut().insert(topic.to_string(), topic);
         self.table.borrow_mut().insert(replica.partition, replica.clone());
         replica
     }

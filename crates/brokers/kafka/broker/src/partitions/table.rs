@@ -38,7 +38,6 @@ pub struct Partitions {
     /// Partitions whose local replica was in a failed log directory.
     offline: RefCell<Set<Partition>>,
     pub(super) table: RefCell<Map<Partition, Rc<Replica>>>,
-    pub(super) topic_names: RefCell<Map<String, Name>>,
     /// Limits concurrent background work (`background.threads`).
     pub(super) background_threads: Semaphore,
     /// Produce requests that wait for the high watermark to advance.
@@ -86,7 +85,6 @@ impl Partitions {
             local,
             view,
             table: RefCell::default(),
-            topic_names: RefCell::default(),
             background_threads: Semaphore::new(BACKGROUND_THREADS),
             produce_purgatory: Purgatory::default(),
             follower_fetch_purgatory: Purgatory::default(),
@@ -108,8 +106,7 @@ impl Partitions {
 
     /// Looks up a replica by a topic name from a request, without interning the name.
     pub fn find(&self, topic: &str, index: i32) -> Option<Rc<Replica>> {
-        let topic = *self.topic_names.borrow().get(topic)?;
-        self.get(Partition { topic, index })
+        self.get(Partition { topic: Name::known(topic)?, index })
     }
 
     pub fn get(&self, partition: Partition) -> Option<Rc<Replica>> {

@@ -2,6 +2,7 @@
 
 use std::rc::Rc;
 
+use futures_util::future::join_all;
 use trace::EventId;
 use uuid::Uuid;
 use wire::kafka::ErrorCode;
@@ -12,7 +13,6 @@ use super::registry::Shard;
 use crate::coordinator::groups::GroupCoordinator;
 use crate::coordinator::share_state::state::UNSET_OFFSET;
 use crate::coordinator::share_state::{Persister, SharePartitionKey};
-use crate::util::join_all;
 
 /// The shard that holds a share group, or would hold it.
 ///

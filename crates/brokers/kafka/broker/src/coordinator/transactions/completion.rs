@@ -4,6 +4,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use sorted::{Map, Set};
 use trace::{EventId, EventKind, Name, Partition};
 use wire::batch::{EndTransactionMarker, MarkerKind};
@@ -19,7 +20,7 @@ use crate::coordinator::groups::transactional;
 use crate::coordinator::internal_topic::await_replicas;
 use crate::partitions::append::{Entry, Marker};
 use crate::partitions::table::Partitions;
-use crate::util::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC, by_topic, join_all, next_finished, topic_name};
+use crate::util::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC, by_topic, next_finished, topic_name};
 
 /// The pause before a failed marker or state write is retried.
 const BACKOFF: Duration = Duration::from_millis(100);

@@ -3,6 +3,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use sorted::{Map, Set};
 use trace::{EventId, Name, Partition};
 use wire::kafka::ErrorCode;
@@ -17,7 +18,6 @@ use crate::metadata::election::{self, LeaderAndIsr, RequestedIsr};
 use crate::metadata::reassignment::Placement;
 use crate::metadata::zookeeper::shared::ZooKeeper;
 use crate::metadata::zookeeper::znodes::{self, Content, IsrChangeNotification};
-use crate::util::join_all;
 
 /// The state that exists only while this broker is the controller.
 pub(super) struct ActiveController {

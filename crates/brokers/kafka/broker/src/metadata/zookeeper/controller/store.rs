@@ -6,6 +6,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::future::join_all;
 use sorted::Map;
 use trace::{EventId, Partition};
 use zookeeper::{CreateMode, Op, OpResult, Reply, ZkError};
@@ -16,7 +17,6 @@ use crate::metadata::election::LeaderAndIsr;
 use crate::metadata::reassignment::Placement;
 use crate::metadata::zookeeper::shared::ZooKeeper;
 use crate::metadata::zookeeper::znodes::{self, Content, PartitionState, Registration, TopicAssignment};
-use crate::util::join_all;
 
 /// The reason why the controller must resign.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
