@@ -79,7 +79,7 @@ fn oversized_runs_are_refused_on_every_system() {
         "quorum.toml --set producer.p0.rate=20/s --set producer.p0.value=400kB --set consumer.c0.process=1s",
         "share.toml --set producer.p0.rate=100000/s --set producer.p0.value=200B",
         "topic.toml --set consumer.c.count=10",
-        "topic.toml --set producer.p.count=1 --set producer.p.rate=20/s --set phases.chaos=72h",
+        "topic.toml --set producer.p.count=1 --set producer.p.rate=20/s --set phases.chaos=72h --set producer.p.confirms=false",
     ] {
         assert_refused(&folder, &format!(r#""$0" run {arguments}"#), "3.8GiB");
     }
@@ -109,4 +109,21 @@ fn large_runs_that_fit_are_not_refused() {
         exceeds(include_str!("../cases/verdicts/rate-not-reached.toml"), &["producer.shop.rate=90000/s"], true),
         None
     );
+}
+
+#[test]
+fn the_estimate_of_memory_is_within_a_half_of_each_measured_peak() {
+    let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("cases/memory");
+    let mut wrong = Vec::new();
+    for line in include_str!("../cases/memory/measured.txt").lines().filter(|line| !line.starts_with('#')) {
+        let [mebibytes, file, set @ ..] = &line.split_whitespace().collect::<Vec<_>>()[..] else { panic!("{line}") };
+        let plan = resolve_text(&std::fs::read_to_string(folder.join(file)).unwrap(), set, 1);
+        let peak = mebibytes.parse::<u64>().unwrap() << 20;
+        let [is_high_enough, is_too_high] =
+            [peak / 2, peak * 3 / 2].map(|limit| scenario::exceeds_resident_memory(&plan, limit, false).is_some());
+        if !is_high_enough || is_too_high {
+            wrong.push((line, scenario::exceeds_resident_memory(&plan, 0, false)));
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
 }

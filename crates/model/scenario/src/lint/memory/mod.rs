@@ -1,7 +1,7 @@
 //! Estimates the memory of a run from its plan. Simulated disks and the oracles' records are in memory. So is a
 //! trace that a caller of the library keeps, whereas the program streams its traces to disk.
 //!
-//! The figures are fitted to the runs in README.md of this folder. Memory that depends on the course of the run, such
+//! The figures are fitted to the runs in tests/cases/memory. Memory that depends on the course of the run, such
 //! as the backlog of an outage, is left out, so that a run that may fit is not refused.
 
 pub(crate) mod kafka;
@@ -14,7 +14,9 @@ use crate::read::volume::{Volume, gibibytes, largest_producer};
 
 const MIB: f64 = (1 << 20) as f64;
 /// The resident memory of a process with an idle cluster.
-const BASE_BYTES: f64 = 30.0 * MIB;
+const BASE_BYTES: f64 = 45.0 * MIB;
+/// The connections, tasks and buffers of one client's node.
+const BYTES_PER_CLIENT: f64 = 100_000.0;
 /// The address space that code and stacks take besides.
 const BASE_RESERVED_BYTES: f64 = 210.0 * MIB;
 /// An event of a full trace: its own 80 bytes, its text, and the smaller buffers that the trace has outgrown.
@@ -39,6 +41,16 @@ pub(crate) struct Estimate {
 }
 
 impl Estimate {
+    /// The size of a run in which the clients send nothing.
+    fn idle(plan: &Plan, events_per_second: f64) -> Estimate {
+        let counts = plan.producers.iter().map(|it| it.count).chain(plan.consumers.iter().map(|it| it.count));
+        Estimate {
+            events: events_per_second * seconds(plan.phases.end()),
+            bytes: counts.map(f64::from).sum::<f64>() * BYTES_PER_CLIENT,
+            reserved_bytes: 0.0,
+        }
+    }
+
     fn resident(&self, traced: bool) -> u128 {
         (BASE_BYTES + self.bytes + if traced { self.events * BYTES_PER_EVENT } else { 0.0 }) as u128
     }

@@ -23,13 +23,15 @@ pub(crate) struct BrokerCosts {
 struct Costs {
     events_per_message: f64,
     events_per_batch: f64,
-    bytes_per_message: f64,
-    /// The memory for each byte of a body that stays in the queue.
+    /// The memory for each byte of a body that stays in the queue, until the final read has it.
     per_waiting_byte: f64,
-    /// The memory for each byte of a consumed body, which stays in the log until that is compacted.
-    per_consumed_byte: f64,
+    /// The number of logs that keep a consumed body until they are compacted: in memory, and in files.
+    logs_in_memory: f64,
+    logs_in_files: f64,
 }
 
+/// The history of a message in one queue, and its state in the broker.
+const BYTES_PER_MESSAGE: f64 = 1_100.0;
 /// The bytes of consumed bodies beyond which compaction keeps the memory constant.
 const MAX_CONSUMED_BYTES: f64 = 150.0 * MIB;
 /// The same limit for small bodies, as a number of messages.
@@ -39,34 +41,31 @@ impl Costs {
     fn of(plan: &Plan, queue: &Queue) -> Costs {
         let brokers = i64::from(plan.machines().brokers);
         match queue.queue_type {
-            QueueType::Classic => Costs::of_rabbitmq(1, 0.0),
-            QueueType::Mirrored => Costs::of_rabbitmq(brokers, 0.0),
+            QueueType::Classic => Costs::of_rabbitmq(1),
+            QueueType::Mirrored => Costs::of_rabbitmq(brokers),
             QueueType::Quorum => {
                 let default = || plan.machines().config.integer("quorum_queue.initial_cluster_size");
-                Costs::of_rabbitmq(
-                    queue.integer("x-quorum-initial-group-size").unwrap_or_else(default).min(brokers),
-                    2.0,
-                )
+                let members = queue.integer("x-quorum-initial-group-size").unwrap_or_else(default).min(brokers);
+                Costs { logs_in_memory: members as f64, logs_in_files: members as f64, ..Costs::of_rabbitmq(members) }
             }
             QueueType::Shared => Costs {
                 events_per_message: 11.0,
                 events_per_batch: 13.0,
-                bytes_per_message: 1_000.0,
                 per_waiting_byte: 3.0,
-                per_consumed_byte: 1.0,
+                logs_in_memory: 0.0,
+                logs_in_files: 1.0,
             },
         }
     }
 
-    /// `per_consumed_byte` is that of one member.
-    fn of_rabbitmq(members: i64, per_consumed_byte: f64) -> Costs {
+    fn of_rabbitmq(members: i64) -> Costs {
         let (members, followers) = (members as f64, members as f64 - 1.0);
         Costs {
             events_per_message: 14.0 + 7.0 * followers,
             events_per_batch: 10.0 * followers,
-            bytes_per_message: 1_100.0,
-            per_waiting_byte: 5.0 * members,
-            per_consumed_byte: per_consumed_byte * members,
+            per_waiting_byte: 3.3 * members,
+            logs_in_memory: 0.0,
+            logs_in_files: 0.0,
         }
     }
 }
@@ -75,19 +74,29 @@ pub(crate) fn estimate(plan: &Plan, broker: &BrokerCosts) -> Estimate {
     let brokers = f64::from(plan.machines().brokers);
     let peers = brokers * (brokers - 1.0);
     let published: f64 = plan.producers.iter().map(|producer| sent(plan, producer).records).sum();
-    let events = broker.idle_events_per_peer * peers * seconds(plan.phases.end()) + published * broker.publish_events;
-    let mut estimate = Estimate { events, ..Estimate::default() };
+    let mut estimate = Estimate::idle(plan, broker.idle_events_per_peer * peers);
+    estimate.events += published * broker.publish_events;
+    let forgets = has_only_plain_clients(plan);
     for (name, load) in loads(plan, broker) {
         let Some(queue) = plan.queueing().queue(name) else { continue };
-        let (costs, waiting) = (Costs::of(plan, queue), load.value_bytes * waiting_share(plan, queue, load));
-        let uncompacted = load.value_bytes / load.records.max(1.0) * MAX_CONSUMED_MESSAGES;
-        let consumed = (load.value_bytes - waiting).min(uncompacted).min(MAX_CONSUMED_BYTES);
-        let bodies = waiting * costs.per_waiting_byte + consumed * costs.per_consumed_byte;
+        let (costs, waiting_share) = (Costs::of(plan, queue), waiting_share(plan, queue, load));
+        let uncompacted = MAX_CONSUMED_MESSAGES.min(MAX_CONSUMED_BYTES * load.records / load.value_bytes.max(1.0));
+        let consumed_share = (1.0 - waiting_share).min(uncompacted / load.records.max(1.0));
+        let in_logs = load.value_bytes * costs.logs_in_memory + load.stored_bytes * costs.logs_in_files;
+        let bodies = waiting_share * load.value_bytes * costs.per_waiting_byte + consumed_share * in_logs;
+        let share_with_history = if forgets { waiting_share + consumed_share } else { 1.0 };
         estimate.events += load.records * costs.events_per_message + load.batches(plan) * costs.events_per_batch;
-        estimate.bytes += load.records * costs.bytes_per_message + bodies;
+        estimate.bytes += share_with_history * load.records * BYTES_PER_MESSAGE + bodies;
         estimate.reserved_bytes += bodies / 2.0;
     }
     estimate
+}
+
+/// Whether the checks forget each message once it has been consumed.
+fn has_only_plain_clients(plan: &Plan) -> bool {
+    !plan.has_programs()
+        && plan.producers.iter().flat_map(|it| &it.publisher).all(|publisher| publisher.confirms)
+        && plan.consumers.iter().flat_map(|it| &it.receiver).all(|receiver| receiver.selector.is_none())
 }
 
 /// The load that a producer can send. A JMS client waits for each response, which takes four frames and a sync.
@@ -113,7 +122,8 @@ fn loads<'p>(plan: &'p Plan, broker: &BrokerCosts) -> BTreeMap<&'p str, Load> {
             let queues =
                 plan.queueing().route(&publisher.exchange, &publisher.routing_key_for(k), &publisher.headers_for(k));
             let sharers = if broker.shares_bodies { queues.len() as f64 } else { 1.0 };
-            let copy = Load { value_bytes: load.value_bytes / sharers, ..load };
+            let copy =
+                Load { value_bytes: load.value_bytes / sharers, stored_bytes: load.stored_bytes / sharers, ..load };
             queues.into_iter().for_each(|queue| loads.entry(queue).or_default().add(copy, share));
         }
     }
