@@ -22,7 +22,7 @@ declare_keys! {
         SETTLE("settle", example = r#""60s""#): Duration = Duration::from_secs(60), always => settle;
         /// Settle ends once the clients have shown their recovery for 5s, have finished their work and have been idle for 3s,
         /// and no `eventually` is open. A program that waits longer before a retry then fails; default: true with built-in
-        /// clients and without `settle`, otherwise false.
+        /// clients and without `settle` and `never`, otherwise false.
         ENDS_EARLY("ends_early", example = "true"): bool = false => ends_early;
         /// On Kafka with built-in clients: from 10 minutes after the start and after each fault, the time in which no client has
         /// work is skipped. Retention and expiry still happen in it; default: true.

@@ -104,10 +104,10 @@ impl Draw<'_> {
     }
 
     /// Proposes the longest time that settle may need, unless the scenario gives a length.
-    pub(crate) fn settle_within(&mut self, seconds: u64) {
+    pub(crate) fn settle_within(&mut self, plan: &Plan, seconds: u64) {
         if !self.gives("phases.settle") {
             self.choice().set_text("phases.settle", plan::Duration::from_secs(seconds));
-            self.choice().set("phases.ends_early", true);
+            self.choice().set("phases.ends_early", plan.expect.never.is_empty());
         }
     }
 

@@ -107,7 +107,7 @@ fn sections(reader: &mut Reader, document: &Item, choose: ChooseDialects) -> Opt
         let help = "use the faults `full-disk` and `slow-disk` for a program or a server";
         reader.report.error(table.key_span("disk"), Problem::with_help(message, help));
     }
-    let phases = phases::phases(reader, &mut table);
+    let phases = phases::phases(reader, &mut table, document);
     reader.plan.phases = phases.clone();
     reader.plan.faults = faults::faults(reader, &mut table, &phases);
     reader.plan.reseeds = faults::reseeds(reader, &mut table, &phases);

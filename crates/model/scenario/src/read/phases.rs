@@ -6,6 +6,7 @@ use plan::{Core, Duration, Phases, Problem, limits};
 
 use super::faults::check_within_chaos;
 use super::reader::Reader;
+use crate::syntax::document::Item;
 use crate::syntax::span::Span;
 use crate::table::Table;
 
@@ -25,10 +26,12 @@ const FIRST_IN_HELP: &[&str] = &[
 ];
 
 /// Reads the table, after the cluster and the programs.
-pub(super) fn phases(reader: &mut Reader, root: &mut Table<'_>) -> Phases {
-    let has_built_in_clients = !reader.plan.has_application();
+pub(super) fn phases(reader: &mut Reader, root: &mut Table<'_>, document: &Item) -> Phases {
+    // A condition of `never` is pending until the end of the run.
+    let has_never = document.get("expect").is_some_and(|expect| expect.get("never").is_some());
+    let may_end_early = !reader.plan.has_application() && !has_never;
     let Some(mut table) = root.table("phases", &mut reader.report) else {
-        return Phases { ends_early: has_built_in_clients, ..Phases::blank() };
+        return Phases { ends_early: may_end_early, ..Phases::blank() };
     };
     table.list_first(FIRST_IN_HELP);
     let (mut phases, gives_settle) = (Phases::blank(), table.entry(keys::SETTLE).is_some());
@@ -42,7 +45,7 @@ pub(super) fn phases(reader: &mut Reader, root: &mut Table<'_>) -> Phases {
         check_length(reader, table.value_span(keys::SETTLE), keys::SETTLE, phases.settle);
     }
     if !table.gives(keys::ENDS_EARLY) {
-        phases.ends_early = has_built_in_clients && !gives_settle;
+        phases.ends_early = may_end_early && !gives_settle;
     }
     if phases.sends_odd_inputs {
         require_programs(reader, &table, keys::ODD_INPUTS, "remove this key");

@@ -74,7 +74,6 @@ impl Driver {
         let needs_whole_time = || {
             !self.has_only_built_in_clients()
                 || !plan.expect.violation.is_empty()
-                || !plan.expect.never.is_empty()
                 || plan.has_limited_machines()
                 || self.components.cluster().is_some_and(|cluster| cluster.has_expiry(plan))
         };

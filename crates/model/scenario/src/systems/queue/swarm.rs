@@ -50,6 +50,6 @@ pub(crate) fn propose_settle(plan: &Plan, draw: &mut Draw<'_>, recovery: Duratio
     // A program's timeouts are unknown.
     if !plan.has_programs() {
         let seconds = recovery.plus(MARGIN).millis().div_ceil(1_000);
-        draw.settle_within(2 * seconds);
+        draw.settle_within(plan, 2 * seconds);
     }
 }

@@ -68,5 +68,5 @@ pub(super) fn derive(plan: &Plan, draw: &mut Draw<'_>) {
     }
     let retransmission = plan.phases.chaos.min(MAX_RETRANSMISSION);
     let settle = retransmission.plus(session).plus(waits.into_iter().max().unwrap_or_default()).plus(MARGIN);
-    draw.settle_within(settle.millis().div_ceil(1_000));
+    draw.settle_within(plan, settle.millis().div_ceil(1_000));
 }
