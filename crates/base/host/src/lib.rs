@@ -12,6 +12,7 @@ mod current;
 mod disk;
 mod entropy;
 mod greeting;
+mod history;
 mod host;
 mod network;
 mod notify;
@@ -31,6 +32,7 @@ pub use current::{current, current_cause, set_current_cause};
 pub use disk::{Disk, Entry, File, Open};
 pub use entropy::Entropy;
 pub use greeting::Greeting;
+pub use history::{History, StateIndex, StoreState};
 pub use host::{BootClock, DROP_RECORDS, Host, Lost, Task};
 pub use network::{
     Address, BadFrame, Connection, Frame, FrameReceiver, FrameSender, Framing, Label, Listener, TcpTimeouts,

@@ -346,6 +346,7 @@ pub enum EventKind {
     /// A store has broken a rule that keeps its data safe. Recorded only for the oracle `preconditions`.
     StorageRuleBroken {
         /// `not-durable` if the store relies on a file that a power loss could take, or `wrong-index` if an index contradicts its log.
+        /// `recovery/incomplete` or `recovery/differs` if a rebuilt state is not a replay of what was durable.
         rule: Name,
         /// The file, and the action or the contradiction.
         text: Box<str>,
@@ -1016,7 +1017,7 @@ pub enum EventKind {
         /// The number of members in the ensemble.
         members: u32,
     },
-    /// A member of the ensemble has read its transaction log at a start. Recorded only for the oracle `preconditions`.
+    /// A member of the ensemble has read its transaction log at a start. Only traces of earlier releases have this event.
     ZabRecovered {
         /// The last transaction in the log or the snapshot.
         zxid: u64,
@@ -1490,7 +1491,7 @@ pub enum EventKind {
         /// The leader's time minus the batch's largest timestamp, in milliseconds.
         age_ms: i64,
     },
-    /// A replica takes a role with this producer state. Recorded only for the oracle `preconditions`.
+    /// A replica has this producer state after a change of role or a truncation. Recorded only for the oracle `preconditions`.
     ProducersListed {
         /// The partition, written `topic/index`.
         partition: Partition,

@@ -2,8 +2,10 @@
 //!
 //! - `storage/not-durable`: nothing is deleted, replaced or trusted before the file that takes its role is durable.
 //! - `storage/wrong-index`: an index agrees with its log.
+//! - `recovery/incomplete`, `recovery/differs`: after a recovery or a truncation, a store's state equals a replay of what was
+//!   durable (`host::History`).
 //!
-//! Legal: a wrong index on a disk whose bits a fault has flipped.
+//! Legal: a wrong index on a disk whose bits a fault has flipped; after such a fault on any disk, another state.
 
 use plan::FaultType;
 use sorted::Set;
@@ -26,15 +28,15 @@ impl StorageRules {
             {
                 self.corrupted.extend(target.nodes());
             }
-            EventKind::StorageRuleBroken { rule, .. }
-                if rule.as_str() == "wrong-index" && self.corrupted.contains(&event.node) => {}
             EventKind::StorageRuleBroken { rule, text } => {
-                findings.raise(ViolationDraft::at(
-                    event,
-                    None,
-                    format!("storage/{rule}"),
-                    format!("{} {text}", event.node),
-                ));
+                let (kind, is_legal) = match rule.as_str() {
+                    "not-durable" => ("storage/not-durable", false),
+                    "wrong-index" => ("storage/wrong-index", self.corrupted.contains(&event.node)),
+                    of_recovery => (of_recovery, !self.corrupted.is_empty()),
+                };
+                if !is_legal {
+                    findings.raise(ViolationDraft::at(event, None, kind, format!("{} {text}", event.node)));
+                }
             }
             _ => {}
         }

@@ -71,6 +71,8 @@ pub(super) struct Inner {
     pub recorder: RefCell<Recorder>,
     /// See [`crate::Host::is_first_to_trace`].
     pub traced_keys: RefCell<Set<String>>,
+    /// See [`crate::Disk::shared_history`].
+    pub shared_histories: disk::Histories,
     pub net: net::Net,
     pub shared_buffers: disk::SharedBuffers,
     pub failure: Failure,
@@ -99,6 +101,7 @@ impl Inner {
             executor,
             recorder: RefCell::new(Recorder::new(options.trace)),
             traced_keys: RefCell::default(),
+            shared_histories: disk::Histories::default(),
             net: net::Net::new(&options),
             shared_buffers: disk::SharedBuffers::default(),
             failure: Failure::default(),

@@ -91,8 +91,9 @@ async fn become_primary(
     if config.flaws.is_on(Flaw::LostLockNotChecked) {
         store.ignore_lost_lock();
     }
+    let history = host.disk().shared_history("the journal");
     let (mut journal, queues) =
-        Journal::recover(store, &config.settings).await.map_err(|it| termination_of(it, config, cause))?;
+        Journal::recover(store, &config.settings, history).await.map_err(|it| termination_of(it, config, cause))?;
     journal.max_unsynced = host.buggify_threshold("thresholds/unsynced-journal", journal.max_unsynced, 50..501, cause);
     let mut destinations =
         Destinations::new(config.clone(), journal.store.epoch(), queues, journal.audit()).map_err(|it| {

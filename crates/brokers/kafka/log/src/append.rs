@@ -5,6 +5,7 @@ use bytes::{Buf, Bytes};
 use wire::batch::{self, BatchHeader};
 
 use crate::batch_reader::check_continues;
+use crate::history::state_at;
 use crate::producers::SequenceCheck;
 use crate::{AppendError, AppendedBatch, Discontinuity, Log, ProducerError, TimestampType};
 
@@ -214,6 +215,9 @@ impl Log {
         for batch in batches {
             new_epoch |= self.epochs.assign(batch.leader_epoch, batch.base_offset);
             self.producers.apply(batch);
+            if let Some(history) = &self.history {
+                history.record(state_at(batch.next_offset(), &self.epochs, &self.producers));
+            }
         }
         if new_epoch {
             self.write_epochs()?;

@@ -16,6 +16,7 @@ mod deleted_files;
 mod epochs;
 mod error;
 mod flush;
+mod history;
 mod index;
 mod log;
 mod log_start;

@@ -1,6 +1,6 @@
 //! Defines [`Log`], the counterpart of Kafka's `UnifiedLog`: its state, its offsets, and segment rolling.
 
-use host::Disk;
+use host::{Disk, History};
 
 use crate::deleted_files::DeletedFiles;
 use crate::log_start::LogStart;
@@ -47,6 +47,7 @@ pub struct Log {
     /// Reusable buffer in which the leader sets a batch's offset and epoch before the write.
     pub(crate) scratch: Vec<u8>,
     pub(crate) recovery: Recovery,
+    pub(crate) history: Option<History>,
 }
 
 impl Log {

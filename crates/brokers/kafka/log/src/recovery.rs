@@ -12,6 +12,7 @@ use host::{Disk, Open};
 use crate::batch_reader::Replay;
 use crate::clean;
 use crate::deleted_files::{self, DeletedFiles};
+use crate::history::state_at;
 use crate::index;
 use crate::log_start::Listing;
 use crate::segment::{self, Segment};
@@ -89,6 +90,10 @@ impl Log {
         for segment in segments.iter_mut().filter(|segment| segment.base >= recovery_point.max(1)) {
             segment.write_snapshot(disk, directory)?;
         }
+        let history = disk.history(directory);
+        if let Some(history) = &history {
+            history.check_recovery(state_at(end, &epochs, &producers));
+        }
         producers.expire(now_ms, config.producer_id_expiration_ms);
         producers.keep_last_batches();
         let mut log = Log {
@@ -113,6 +118,7 @@ impl Log {
             offline: false,
             scratch: Vec::new(),
             recovery,
+            history,
         };
         log.set_high_watermark(high_watermark);
         log.repair_epoch_checkpoint()?;

@@ -3,6 +3,7 @@
 use std::io;
 
 use crate::batch_reader::Replay;
+use crate::history::state_at;
 use crate::segment::{self, Segment};
 use crate::{Log, LogError, ProducerStates, ReadError};
 
@@ -52,6 +53,9 @@ impl Log {
         }
         self.segments[keep] = kept;
         self.producers = replay.producers;
+        if let Some(history) = &self.history {
+            history.check_truncation(state_at(self.end_offset(), &self.epochs, &self.producers));
+        }
         self.on_truncation();
         Ok(())
     }

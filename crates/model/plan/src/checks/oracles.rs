@@ -91,7 +91,7 @@ declare_oracles! {
     ("", "skipped", "No consumer passes over a record that it failed on, unless a retry or dead-letter topic has a copy.") => Skipped,
     ("", "never-read", "A group misses no acked record through retention or an offset reset.") => NeverRead,
     ("", "out-of-order", "Records with the same key are stored in the order sent, if the producer's settings guarantee order.") => OutOfOrder,
-    ("O26", "preconditions", "Each successful response has its preconditions, and a replica's producer state equals a replay of its log. Nodes record further events for this, so it is checked only if `always` names it.") => Preconditions,
+    ("O26", "preconditions", "Each successful response has its preconditions, and after a recovery or a truncation each store's state equals a replay of what was durable. Nodes record further events for this, so it is checked only if `always` names it.") => Preconditions,
 }
 
 // A slug that Kafka has too names the same anomaly, so that one `[expect]` serves several kinds of broker.
@@ -112,7 +112,7 @@ declare_oracles! {
     ("", "unprocessed", "A consumer has processed every message that it acknowledged, or rejected without a dead-letter queue.") => Unprocessed,
     ("", "skipped", "No consumer acknowledges a message that it failed on, unless a retry or dead-letter queue has a copy.") => Skipped,
     ("", "out-of-order", "A consumer gets the first deliveries of one publisher's messages in the order sent, unless they were sent again.") => OutOfOrder,
-    ("Q6", "preconditions", "Each successful response has its preconditions, and the members of a Raft group have the same state. Nodes record further events for this, so it is checked only if `always` names it.") => Preconditions,
+    ("Q6", "preconditions", "Each successful response has its preconditions, the members of a Raft group have the same state, and a recovered store equals a replay of what was durable. Nodes record further events for this, so it is checked only if `always` names it.") => Preconditions,
 }
 
 /// A named rare state. A sweep counts the runs that reach it.

@@ -28,6 +28,7 @@ pub(crate) use data::{FileData, HashCache, SharedBuffers};
 use device::Device;
 pub(super) use device::{Timer, fire};
 pub(crate) use handle::{DiskHandle, FileHandle};
+pub(crate) use rules::Histories;
 use tree::{Directory, File, Item, Losses};
 pub use view::DiskView;
 
@@ -48,6 +49,7 @@ pub(crate) struct SimDisk {
     faults: RefCell<Vec<(EventId, ActiveFault)>>,
     hits: RefCell<Map<EventId, u64>>,
     power_losses: Cell<u32>,
+    histories: Histories,
 }
 
 /// An active fault, with its precomputed state.
@@ -76,6 +78,7 @@ impl SimDisk {
             faults: RefCell::default(),
             hits: RefCell::default(),
             power_losses: Cell::new(0),
+            histories: Histories::default(),
         })
     }
 

@@ -6,6 +6,7 @@ use super::Record;
 use crate::audit::ProducerAudit;
 use crate::destinations::{Declaration, QueueId};
 
+#[derive(Clone)]
 pub struct Index {
     /// The entries of each queue and durable subscription, with the number of the file that has the message.
     pub queues: BTreeMap<QueueId, (Declaration, BTreeMap<u64, u64>)>,

@@ -3,6 +3,7 @@
 //! Each file begins with a checkpoint of the index. So earlier files only supply the contents of messages, and any of them
 //! can be deleted once its messages are gone.
 
+mod history;
 mod index;
 mod record;
 
@@ -10,7 +11,9 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use activemq_store::{StoreClient, StoreError};
+use host::History;
 
+use self::history::JournalHistory;
 use self::index::Index;
 pub use self::record::Record;
 use self::record::{PREAMBLE, decode_file, encode_batch};
@@ -44,6 +47,7 @@ pub struct Journal {
     unsynced: Vec<u8>,
     /// [`MAX_UNSYNCED`], unless buggify has lowered it.
     pub max_unsynced: u64,
+    history: Option<JournalHistory>,
 }
 
 fn file_name(number: u64) -> String {
@@ -64,6 +68,7 @@ impl Journal {
     pub async fn recover(
         mut store: StoreClient,
         settings: &Settings,
+        history: Option<History>,
     ) -> Result<(Journal, Vec<StoredQueue>), JournalError> {
         let number_of =
             |name: &String| name.strip_prefix("db-")?.strip_suffix(".log")?.parse::<u32>().ok().map(u64::from);
@@ -79,6 +84,7 @@ impl Journal {
             max_file_length,
             unsynced: Vec::new(),
             max_unsynced: MAX_UNSYNCED,
+            history: None,
         };
         let mut messages = BTreeMap::new();
         for &number in &numbers {
@@ -88,6 +94,7 @@ impl Journal {
                 }
             }
         }
+        journal.history = history.map(|history| JournalHistory::check_recovery(history, &journal.index));
         let mut queues = Vec::new();
         for (id, (declaration, entries)) in &journal.index.queues {
             let find = |(entry, file): (&u64, &u64)| match messages.get(entry) {
@@ -137,18 +144,35 @@ impl Journal {
         // A full file is synced, because only the last one may have a torn tail.
         let syncs =
             needs_sync || tail.len() as u64 >= self.max_unsynced || position + batch.len() as u64 >= self.full_length;
+        if let Some(history) = &mut self.history {
+            history.before_write(records, number);
+        }
         let result = match syncs {
             true => self.store.write(&name, synced_length, &tail).await,
             false => self.store.write_unsynced(&name, synced_length, &tail).await,
         };
         if result == Err(StoreError::Full) {
+            if let Some(history) = &mut self.history {
+                history.on_refused(&self.index);
+            }
             self.store.truncate(&name, synced_length).await.map_err(in_file(&name))?;
         }
         result.map_err(in_file(&name))?;
-        self.unsynced = if syncs { Vec::new() } else { tail };
+        if syncs {
+            self.on_synced();
+        } else {
+            self.unsynced = tail;
+        }
         self.files.insert(number, position + batch.len() as u64);
         records.iter().for_each(|record| self.index.apply(record, number));
         Ok(())
+    }
+
+    fn on_synced(&mut self) {
+        self.unsynced.clear();
+        if let Some(history) = &self.history {
+            history.on_synced();
+        }
     }
 
     /// Returns the number and the length of the new file.
@@ -183,7 +207,7 @@ impl Journal {
                 Err(StoreError::Full) => return Ok(()),
                 result => result.map_err(in_file(&name))?,
             }
-            self.unsynced.clear();
+            self.on_synced();
         }
         let in_use = self.index.files_in_use();
         if self.usage() >= store_limit && self.files.last_key_value().is_some_and(|(last, _)| !in_use.contains(last)) {

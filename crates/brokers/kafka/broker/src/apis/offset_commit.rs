@@ -208,6 +208,7 @@ async fn commit(
             }
         }
     });
+    groups.record_offsets(index);
     *cause = match done {
         Some(((), event)) => event,
         // The coordinator that loads the partition next reads the commit from the log.

@@ -2,6 +2,7 @@
 //! serves the partitions of it that this broker leads.
 
 pub mod groups;
+mod history;
 pub(crate) mod internal_topic;
 mod replicated;
 pub mod share_groups;

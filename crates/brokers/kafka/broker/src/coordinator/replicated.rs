@@ -10,7 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use sorted::Map;
 use tokio::sync::Mutex;
-use trace::{EventId, EventKind};
+use trace::{EventId, EventKind, Partition};
 use wire::batch::BatchBuilder;
 use wire::codec::Writer;
 use wire::kafka::ErrorCode;
@@ -83,6 +83,16 @@ impl<K: Ord + Clone, V: Clone> ReplicatedMap<K, V> {
     /// The entries, including changes that are not replicated yet.
     pub fn entries(&self) -> Ref<'_, Map<K, V>> {
         self.entries.borrow()
+    }
+
+    /// Whether an append is in progress, so that the log may have a change that the entries lack.
+    pub fn is_appending(&self) -> bool {
+        self.append_lock.try_lock().is_err()
+    }
+
+    /// The partition that stores the entries.
+    pub fn partition(&self) -> Partition {
+        self.replica.partition
     }
 
     /// The keys of all entries, including the one that an append in progress creates.
@@ -194,7 +204,7 @@ fn coordinator_error(error: ErrorCode) -> ErrorCode {
 
 #[cfg(test)]
 mod tests {
-    use trace::{Name, Partition};
+    use trace::Name;
 
     use super::*;
 

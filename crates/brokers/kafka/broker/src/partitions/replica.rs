@@ -380,8 +380,8 @@ impl Replica {
         self.role_event.get()
     }
 
-    /// Records the producer state with which the replica takes its role.
-    fn list_producers(&self, host: &Host, log: &log::Log) {
+    /// Records the producer state after a change of role or a truncation.
+    pub(super) fn list_producers(&self, host: &Host, log: &log::Log) {
         if host.traces_preconditions() {
             let producers = log.producers().iter();
             let producers =

@@ -26,6 +26,7 @@ impl Partitions {
             state.visible_end = state.visible_end.min(end);
             if end < from {
                 self.local.host.emit(cause, EventKind::Truncated { partition: replica.partition, to: end, from });
+                replica.list_producers(&self.local.host, &state.log);
             }
             (end < recovery_point, end < cleaned)
         };

@@ -131,19 +131,23 @@ fn epoch_cache_mismatch(epochs: &[(i32, i64)], replica: &Replica, cleaned: i64) 
 
 /// Describes the first mismatch between a disk and the reported log, allowing for compaction below `cleaned`.
 fn disk_mismatch(scanned: &ScannedReplica, replica: &Replica, cleaned: i64) -> Option<(&'static str, String)> {
-    if let Some(problem) = scanned.problems.first() {
-        return Some(("disk/unreadable", problem.clone()));
-    }
     let mut end = 0;
-    for (index, batch) in scanned.batches.iter().enumerate() {
+    for batch in &scanned.batches {
         let base = batch.base_offset;
         if !batch.crc_ok {
-            return Some(("disk/corrupt", format!("the batch at offset {base} has not the CRC its header tells")));
+            return Some(("disk/corrupt", format!("the batch at offset {base} has another CRC than its header")));
         }
         if base < end {
             return Some(("disk/overlap", format!("a batch begins at offset {base}, inside the one before")));
         }
         end = base.saturating_add(i64::from(batch.records));
+    }
+    // The scanner also lists those two defects as problems, so they are checked first.
+    if let Some(problem) = scanned.problems.first() {
+        return Some(("disk/unreadable", problem.clone()));
+    }
+    for (index, batch) in scanned.batches.iter().enumerate() {
+        let base = batch.base_offset;
         if base < replica.log.start {
             continue;
         }

@@ -7,7 +7,7 @@
 //! Legal: a power loss that undoes an unsynced truncation or the deletion of the clean shutdown marker; disks that a
 //! fault replaced or corrupted; a marker that outlives a process that died before it loaded any log, or was killed
 //! after it closed its logs.
-//! Not checked: that the producer state equals a replay (no event reports it); checkpoint files.
+//! Not checked: the producer state, which `preconditions` compares with a replay; checkpoint files.
 
 use judge::{Findings, Traffic, ViolationDraft};
 use trace::EventKind;

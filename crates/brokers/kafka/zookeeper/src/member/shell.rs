@@ -97,9 +97,6 @@ impl Member {
         let cause = host.started();
         let snapshot = tree.last_zxid();
         host.emit(cause, EventKind::ZabSynchronized { zxid: snapshot.0 });
-        if host.traces_preconditions() {
-            host.emit(cause, EventKind::ZabRecovered { zxid: storage.last().0 });
-        }
         let tick = Duration::from_millis(u64::from(config.tick_time_ms)).as_nanos() as Nanos;
         let members = config.members.keys().copied().collect();
         let (init_limit, sync_limit) = (config.init_limit, config.sync_limit);
@@ -214,6 +211,7 @@ impl Member {
             Input::Connected(attempt, cause, None) => self.zab.on_connect_failed(now, cause, attempt),
             Input::Synced(job, cause) => {
                 if job.generation == self.storage.generation() {
+                    self.storage.on_synced(&job);
                     self.trace_flush(cause, job.last);
                     self.zab.on_synced(now, cause, job.last);
                 }

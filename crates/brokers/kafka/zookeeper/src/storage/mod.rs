@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use std::io;
 
 use bytes::Bytes;
-use host::{Disk, File, Open};
+use host::{Disk, File, Open, StateIndex, StoreState};
 
 use crate::tree::Tree;
 use crate::types::Zxid;
@@ -33,6 +33,8 @@ pub(crate) struct Storage {
     dirty_segments: Vec<(Zxid, File)>,
     directory_dirty: bool,
     generation: u64,
+    /// The earlier values of `last`.
+    states: Option<host::History>,
 }
 
 /// The files to fsync so that all entries up to `last` are durable.
@@ -44,13 +46,15 @@ pub(crate) struct FsyncJob {
     pub(crate) last: Zxid,
     /// [`Storage::generation`] when the job was created.
     pub(crate) generation: u64,
+    /// The state of the log that ends at `last`.
+    state: Option<StateIndex>,
 }
 
 impl FsyncJob {
     /// Extends this job to cover `newer` as well.
     pub(crate) fn merge(&mut self, newer: FsyncJob) {
         self.directory = self.directory.take().or(newer.directory);
-        (self.last, self.generation) = (newer.last, newer.generation);
+        (self.last, self.generation, self.state) = (newer.last, newer.generation, newer.state);
         for (after, file) in newer.files {
             if self.files.iter().all(|(known, _)| *known != after) {
                 self.files.push((after, file));
@@ -79,6 +83,7 @@ impl Storage {
         let tree = newest_snapshot(&disk, directory, &names)?;
         let snapshot = tree.last_zxid();
         let mut storage = Storage {
+            states: disk.history(directory),
             disk,
             directory: directory.to_owned(),
             segments: Vec::new(),
@@ -90,6 +95,9 @@ impl Storage {
             generation: 0,
         };
         let entries = storage.recover_segments(&names)?;
+        if let Some(states) = &storage.states {
+            states.check_recovery(StoreState::of(storage.last.0));
+        }
         if storage.segments.is_empty() {
             storage.add_segment(snapshot)?;
         }
@@ -176,6 +184,7 @@ impl Storage {
         assert!(entry.zxid > self.last, "{} logged after {}", entry.zxid, self.last);
         let segment = self.segments.last().expect("there is always a segment");
         let record = record::encode(entry);
+        self.record_state(entry.zxid);
         let start = segment.file.append(&record)?;
         self.record_ends.push_back((entry.zxid, segment.after, start + record.len() as u64));
         self.last = entry.zxid;
@@ -192,7 +201,29 @@ impl Storage {
         }
         let directory = std::mem::take(&mut self.directory_dirty).then(|| self.directory.clone());
         let files = std::mem::take(&mut self.dirty_segments);
-        Some(FsyncJob { disk: self.disk.clone(), directory, files, last: self.last, generation: self.generation })
+        let state = self.states.as_ref().map(host::History::latest);
+        Some(FsyncJob {
+            disk: self.disk.clone(),
+            directory,
+            files,
+            last: self.last,
+            generation: self.generation,
+            state,
+        })
+    }
+
+    /// Notes that a job of the current generation has ended.
+    pub(crate) fn on_synced(&self, job: &FsyncJob) {
+        if let (Some(states), Some(state)) = (&self.states, job.state) {
+            states.mark_durable(state);
+        }
+    }
+
+    /// Records that the log is about to end at `last`.
+    fn record_state(&self, last: Zxid) {
+        if let Some(states) = &self.states {
+            states.record(StoreState::of(last.0));
+        }
     }
 
     /// Incremented whenever the log is truncated or replaced. An fsync from an older generation does not cover the new
@@ -213,7 +244,11 @@ impl Storage {
         for segment in &self.segments {
             segment.file.sync().await?;
         }
-        self.disk.sync_dir(&self.directory).await
+        self.disk.sync_dir(&self.directory).await?;
+        if let Some(states) = &self.states {
+            states.mark_durable(states.latest());
+        }
+        Ok(())
     }
 
     /// Durably removes the entries after `zxid`.
@@ -223,6 +258,10 @@ impl Storage {
         while self.record_ends.back().is_some_and(|(last, ..)| *last > zxid) {
             self.record_ends.pop_back();
         }
+        self.last = self.record_ends.back().map_or(self.snapshot, |(last, ..)| *last);
+        if let Some(states) = &self.states {
+            states.check_truncation(StoreState::of(self.last.0));
+        }
         // Delete the newest segments first, so that a crash cannot leave a gap in the log.
         while self.segments.len() > 1 && self.segments.last().is_some_and(|segment| segment.after > zxid) {
             let segment = self.segments.pop().expect("checked");
@@ -230,7 +269,6 @@ impl Storage {
             self.disk.sync_dir(&self.directory).await?;
         }
         let segment = self.segments.last().expect("there is always a segment");
-        self.last = self.record_ends.back().map_or(self.snapshot, |(last, ..)| *last);
         let end = match self.record_ends.back().filter(|(_, after, _)| *after == segment.after) {
             Some((_, _, end)) => *end,
             None => {
@@ -261,6 +299,7 @@ impl Storage {
         // the new state.
         assert!(self.last < zxid, "a snapshot to {zxid} would replace a log to {}", self.last);
         self.generation += 1;
+        self.record_state(zxid);
         self.disk.write_atomically(&self.path(&snapshot_name(zxid)), &with_checksum(state)).await?;
         self.disk.expect_durable(&self.path(&snapshot_name(zxid)), "deletes its log");
         for segment in std::mem::take(&mut self.segments) {

@@ -126,21 +126,6 @@ fn only_a_persistent_message_needs_a_flush_before_it_is_enqueued() {
 }
 
 #[test]
-fn a_recovery_without_a_stored_message_is_reported_unless_it_was_removed() {
-    let stored = || {
-        let mut run = start(MAIL, "", "");
-        run.name("preconditions").publish(0).emit("store-1", K::StoreFlushed { writer: Name::new("broker-1") });
-        run.enqueue(0).confirm(0);
-        run
-    };
-    stored().restart().open("broker-1", &[0]).assert_passes("preconditions");
-    stored().restart().open("broker-1", &[]).assert_fires("preconditions/recovery/incomplete");
-    let mut consumed = stored();
-    consumed.remove(0, RemovalReason::Acked, DeadLetter::No).restart().open("broker-1", &[]);
-    consumed.assert_passes("preconditions");
-}
-
-#[test]
 fn with_outside_clients_only_the_oracles_that_can_fail_run() {
     let slugs: Vec<&str> = plan::QueueOracleId::ALL.iter().map(|id| id.slug()).collect();
     let running = |system| {

@@ -101,7 +101,7 @@ impl ClassicQueues {
     /// Starts a queue that was just declared.
     pub fn create(&mut self, ctx: &mut Context, info: Rc<QueueInfo>) {
         let queue = Queue::new(info.declaration.name.clone(), info.config(ctx), ctx.wall());
-        let store = info.declaration.durable.then(|| Store::new(info.id));
+        let store = info.declaration.durable.then(|| Store::new(ctx, info.id));
         self.start(ctx, info, queue, store);
     }
 

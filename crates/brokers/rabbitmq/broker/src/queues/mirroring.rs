@@ -215,9 +215,14 @@ impl ClassicQueue {
 
     /// The complete file of the queue or of the mirror.
     pub(super) fn compacted(&self) -> Vec<u8> {
+        self.with_stored_queue(Queue::compacted)
+    }
+
+    /// Reads the queue that the file must describe: a mirror's copy, or else the queue itself.
+    pub(super) fn with_stored_queue<T>(&self, read: impl FnOnce(&Queue) -> T) -> T {
         match self.mirroring.as_ref().and_then(|mirroring| mirroring.copy.clone()) {
-            Some(copy) => Queue::recover(self.queue.name().clone(), self.queue.config().clone(), copy, 0).compacted(),
-            None => self.queue.compacted(),
+            Some(copy) => read(&Queue::recover(self.queue.name().clone(), self.queue.config().clone(), copy, 0)),
+            None => read(&self.queue),
         }
     }
 
@@ -243,7 +248,7 @@ impl ClassicQueues {
     /// Starts an empty mirror. An earlier copy on this node is discarded, as in RabbitMQ.
     pub fn create_mirror(&mut self, ctx: &mut Context, info: Rc<QueueInfo>) {
         let queue = Queue::new(info.declaration.name.clone(), info.config(ctx), ctx.wall());
-        let store = info.declaration.durable.then(|| Store::new(info.id));
+        let store = info.declaration.durable.then(|| Store::new(ctx, info.id));
         let synchronisation =
             if ctx.home_of(&info).is_some() { Synchronisation::Pending } else { Synchronisation::Halted };
         ctx.emit(synchronisation.event(info.name));

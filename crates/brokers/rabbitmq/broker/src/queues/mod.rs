@@ -11,6 +11,7 @@ mod mirroring;
 mod quorum;
 mod quorum_member;
 mod store;
+mod store_history;
 mod synchronisation;
 
 use rabbitmq_queue::ChannelId;

@@ -8,13 +8,14 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use flaws::rabbitmq::Flaw;
-use host::{File, Host, Open, Time};
+use host::{Disk, File, History, Host, Open, StateIndex, Time};
 use rabbitmq_queue::{ChannelId, Queue, Record, Reply, StoredQueue};
 
 use super::classic::{ClassicQueue, ClassicQueues};
 use super::idle_timeout::next_idle_timeout;
 use super::mirroring::send_receipt;
 use super::respond;
+use super::store_history::StoreHistory;
 use crate::cluster::{Response, wait_for_disk_space};
 use crate::config::Version;
 use crate::context::{Context, QueueId};
@@ -53,6 +54,7 @@ pub(super) struct Store {
     needs_rewrite: bool,
     /// The last entry that was recovered after a crash, for the flaw `recovered-journal-not-written`.
     last_crash_entry: Option<u64>,
+    history: Option<StoreHistory>,
 }
 
 /// One write to the file.
@@ -62,11 +64,31 @@ struct Batch {
     bytes: Vec<u8>,
     needs_sync: bool,
     confirms: Vec<(ChannelId, u64)>,
+    /// The file's history, and its state after this write.
+    state: Option<(History, StateIndex)>,
+}
+
+/// Records that a queue may have no file, and returns the file's history.
+fn record_no_file(disk: &Disk, path: &str) -> Option<StoreHistory> {
+    let mut history = StoreHistory::open(disk, path)?;
+    history.replace(&[]);
+    Some(history)
+}
+
+fn delete_file(disk: &Disk, path: &str) -> io::Result<()> {
+    record_no_file(disk, path);
+    disk.delete(path)
 }
 
 impl Store {
-    pub fn new(queue: QueueId) -> Store {
+    /// The store of a queue without a file.
+    pub fn new(ctx: &Context, queue: QueueId) -> Store {
+        Store::with_history(queue, record_no_file(&ctx.host.disk(), &path(queue)))
+    }
+
+    fn with_history(queue: QueueId, history: Option<StoreHistory>) -> Store {
         Store {
+            history,
             queue,
             file: None,
             buffer: Vec::new(),
@@ -84,6 +106,9 @@ impl Store {
 
     pub fn append(&mut self, ctx: &mut Context, record: &Record) {
         record.append_to(&mut self.buffer);
+        if let Some(history) = &mut self.history {
+            history.append(record);
+        }
         self.buffered_records += 1;
         self.end_idle_time(ctx);
         ctx.ensure_timer(Timer::StoreIdle(self.queue), self.idle_timeout);
@@ -127,7 +152,7 @@ impl Store {
 
     /// Deletes the file. One that remains is deleted at the next start.
     pub fn delete(self, ctx: &Context) {
-        let _ = ctx.host.disk().delete(&path(self.queue));
+        let _ = delete_file(&ctx.host.disk(), &path(self.queue));
     }
 }
 
@@ -141,13 +166,25 @@ impl ClassicQueue {
         let appended = std::mem::take(&mut store.buffer);
         store.buffered_records = 0;
         let (needs_sync, confirms) = (std::mem::take(&mut store.needs_sync), std::mem::take(&mut store.confirms));
-        let file = if std::mem::take(&mut store.needs_rewrite) { None } else { store.file.clone() };
+        let is_rewrite = std::mem::take(&mut store.needs_rewrite);
+        let file = if is_rewrite { None } else { store.file.clone() };
         let file = file.filter(|file| !self.needs_compaction(ctx.thresholds.min_compaction_bytes, file.len()));
         let bytes = if file.is_some() { appended } else { self.compacted() };
         if file.is_none() {
             self.on_compacted(bytes.len());
         }
-        Some(Batch { file, bytes, needs_sync, confirms })
+        Some(Batch { file, bytes, needs_sync, confirms, state: self.written_state(is_rewrite) })
+    }
+
+    /// The state that the next write gives the file. Only a rewrite does not follow from the appended records.
+    fn written_state(&mut self, is_rewrite: bool) -> Option<(History, StateIndex)> {
+        self.store.as_ref()?.history.as_ref()?;
+        let rewritten = is_rewrite.then(|| self.with_stored_queue(Queue::records));
+        let states = self.store.as_mut()?.history.as_mut()?;
+        if let Some(records) = rewritten {
+            states.replace(&records);
+        }
+        Some((states.history.clone(), states.history.latest()))
     }
 
     /// The content of the file after a clean shutdown.
@@ -186,7 +223,7 @@ impl ClassicQueues {
     fn on_written(&mut self, ctx: &mut Context, queue: QueueId, file: File, confirms: Vec<(ChannelId, u64)>) {
         match self.store(queue) {
             Some(store) => store.file = Some(file),
-            None => Store::new(queue).delete(ctx),
+            None => Store::new(ctx, queue).delete(ctx),
         }
         for (channel, sequence) in confirms {
             match channel.id {
@@ -209,6 +246,10 @@ async fn write_batches(handle: Handle, queue: QueueId) {
             Some(file) => append(&handle.host, file, &batch).await.map(|()| file.clone()),
             None => replace(&handle.host, queue, &batch.bytes).await,
         };
+        if let (Ok(_), Some((history, state))) = (&written, &batch.state) {
+            let is_synced = batch.needs_sync || batch.file.is_none();
+            if is_synced { history.mark_durable(*state) } else { history.mark_written(*state) }
+        }
         match written {
             Ok(file) => handle.with(|node| node.classic.on_written(&mut node.ctx, queue, file, batch.confirms)),
             Err(error) => {
@@ -251,7 +292,7 @@ pub async fn recover_stores(handle: &Handle, queues: &[Rc<QueueInfo>]) -> Result
     let needed: sorted::Set<_> = queues.iter().map(|info| path(info.id)).collect();
     let files = disk.list(DIRECTORY).map_err(failed)?.into_iter().map(|entry| format!("{DIRECTORY}/{}", entry.name));
     for file in files.filter(|file| !needed.contains(file)) {
-        disk.delete(&file).map_err(failed)?;
+        delete_file(&disk, &file).map_err(failed)?;
     }
     for info in queues {
         let path = path(info.id);
@@ -270,6 +311,10 @@ async fn recover(handle: &Handle, info: Rc<QueueInfo>) -> io::Result<()> {
     let (name, is_intact) = (info.declaration.name.clone(), stored.discarded_bytes() == 0);
     let queue = handle.with(|node| Queue::recover(name, info.config(&node.ctx), stored, node.ctx.wall()));
     let records = queue.records();
+    let mut history = StoreHistory::open(&disk, &path);
+    if let Some(history) = &mut history {
+        history.check_recovery(&records);
+    }
     let unsynced = if is_intact { reopen_unsynced(handle, info.id, &records[0]).await? } else { None };
     let file = match unsynced {
         Some(file) => file,
@@ -279,7 +324,7 @@ async fn recover(handle: &Handle, info: Rc<QueueInfo>) -> io::Result<()> {
         Record::Published { entry, .. } if has_crashed => Some(entry),
         _ => None,
     });
-    let store = Store { file: Some(file), last_crash_entry: entries.max(), ..Store::new(info.id) };
+    let store = Store { file: Some(file), last_crash_entry: entries.max(), ..Store::with_history(info.id, history) };
     handle.with(|node| {
         node.ctx.emit(queue.recovered_event());
         node.classic.start(&mut node.ctx, info, queue, Some(store));
@@ -314,12 +359,17 @@ pub async fn close_stores(handle: &Handle) -> Result<(), FatalError> {
     let is_idle = |queue: &ClassicQueue| queue.store.as_ref().is_none_or(|store| !store.is_writing);
     handle.wait_until(|node| node.classic.0.values().all(is_idle)).await;
     let files: Vec<_> = handle.with(|node| {
-        let durable = node.classic.0.values().filter(|queue| queue.store.is_some());
-        durable.map(|queue| (queue.info.id, queue.final_file(&node.ctx))).collect()
+        let durable = node.classic.0.values_mut().filter(|queue| queue.store.is_some());
+        let final_write =
+            |queue: &mut ClassicQueue| (queue.info.id, queue.final_file(&node.ctx), queue.written_state(false));
+        durable.map(final_write).collect()
     });
-    for (queue, content) in files {
+    for (queue, content, state) in files {
         let written = replace(&handle.host, queue, &content).await;
         written.map_err(|error| FatalError::file(&handle.host, &path(queue), error))?;
+        if let Some((history, state)) = state {
+            history.mark_durable(state);
+        }
     }
     Ok(())
 }

@@ -6,13 +6,13 @@ mod size;
 use std::cell::RefCell;
 use std::io;
 
-use host::{Disk, File, Notify, Open};
+use host::{Disk, File, History, Notify, Open, StoreState};
 
 pub use self::format::{FORMAT_VERSION, FormatError, Groups};
 pub use self::size::WalLimits;
 use self::size::WalSize;
 use crate::codec::Writer;
-use crate::{DurableState, GroupId, Record};
+use crate::{DurableState, Entry, GroupId, Record};
 
 /// A failure of the write-ahead log. The node must stop, as RabbitMQ does.
 #[derive(Debug, thiserror::Error)]
@@ -74,6 +74,16 @@ pub struct Wal {
     appended: Notify,
     /// `None` during a write and after a failed one.
     output: RefCell<Option<OpenFile>>,
+    history: Option<History>,
+}
+
+/// The term and the vote of each group, the bounds of its log, and the sizes of its snapshot and its last entry.
+fn state_of(groups: &Groups) -> StoreState {
+    StoreState::of(StoreState::hash_all(groups.iter().map(|(group, DurableState { term, voted_for, log })| {
+        let (base, last) = (log.base(), log.last());
+        let sizes = (log.snapshot().map(|snapshot| snapshot.data.len()), log.entry(last.index).map(Entry::size));
+        (group, term, voted_for, [base.term, base.index, last.term, last.index], sizes)
+    })))
 }
 
 impl Wal {
@@ -94,7 +104,13 @@ impl Wal {
         // Ra's recovery deletes the log.
         disk.reserve(name, 0);
         let size = WalSize::new(limits, recovered.initial_length, recovered.length - recovered.initial_length);
+        let history = disk.history(name);
+        if let Some(history) = &history {
+            history.check_recovery(state_of(&recovered.groups));
+            history.mark_durable(history.latest());
+        }
         Ok(Wal {
+            history,
             disk,
             path: name.to_owned(),
             size: RefCell::new(size),
@@ -157,8 +173,14 @@ impl Wal {
             self.appended.notified().await;
         }
         let batch = self.batch.take();
+        if let Some(history) = &self.history {
+            history.record(state_of(&self.groups.borrow()));
+        }
         let result = self.write(batch.records.as_slice()).await;
         result.map_err(|source| WalError::Io { path: self.disk.location(&self.path), source })?;
+        if let Some(history) = &self.history {
+            history.mark_durable(history.latest());
+        }
         Ok(batch.sequences.into_iter().map(|(group, sequence)| Written { group, sequence }).collect())
     }
 

@@ -19,5 +19,5 @@ pub(super) static ORACLES: &[Oracle] = &[
     oracle("", Id::Unprocessed, "A consumer has processed every message that it acknowledged, or that its jms client rejected as a duplicate."),
     oracle("", Id::Skipped, "No consumer acknowledges a message that it failed on, unless a retry or dead-letter queue has a copy."),
     oracle("", Id::OutOfOrder, "A consumer gets the first deliveries of one producer's messages in the order sent, unless they were sent again."),
-    oracle("Q6", Id::Preconditions, "Each successful response has its preconditions, and a new primary recovers every stored message. Nodes record further events for this, so it is checked only if `always` names it."),
+    oracle("Q6", Id::Preconditions, "Each successful response has its preconditions, and a new primary's state equals a replay of what was durable. Nodes record further events for this, so it is checked only if `always` names it."),
 ];

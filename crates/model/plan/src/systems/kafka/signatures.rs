@@ -81,5 +81,7 @@ const ROWS: &[Row] = &[
     ("skipped", "failed"),
     ("never-read", "retention never-sent offset-reset before-start gave-up"),
     ("out-of-order", "stored retried"),
-    ("preconditions", "produce/not-committed end-txn/not-prepared sync-group/not-as-assigned share-acknowledge/not-held share-acknowledge/not-stored zab-commit/not-flushed producer-state/differs share-acknowledge/after-expiry recovery/incomplete storage/not-durable storage/wrong-index"),
+    ("preconditions", "produce/not-committed end-txn/not-prepared sync-group/not-as-assigned share-acknowledge/not-held
+        share-acknowledge/not-stored zab-commit/not-flushed producer-state/differs share-acknowledge/after-expiry
+        recovery/incomplete recovery/differs storage/not-durable storage/wrong-index"),
 ];

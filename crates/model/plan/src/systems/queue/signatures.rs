@@ -36,5 +36,5 @@ const ROWS: &[Row] = &[
     ("skipped", "failed"),
     ("out-of-order", "first-delivery resent retried"),
     ("preconditions", "confirm/not-enqueued raft-commit/not-flushed raft-state/differs enqueue/not-flushed recovery/incomplete
-        delivery/changed-body storage/not-durable storage/wrong-index"),
+        recovery/differs delivery/changed-body storage/not-durable storage/wrong-index"),
 ];

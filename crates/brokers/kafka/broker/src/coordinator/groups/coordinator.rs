@@ -31,6 +31,8 @@ pub(super) struct Shard {
     pub groups: Map<String, Group>,
     /// The writes of the consumer groups, by group id.
     pub writes: Map<String, Rc<RefCell<WriteState>>>,
+    /// Whether a commit since the load has failed or was transactional.
+    pub has_unapplied_commit: bool,
 }
 
 /// A committed offset with its group and partition.

@@ -128,7 +128,15 @@ pub fn on_election(groups: &Rc<GroupCoordinator>, replica: &Rc<Replica>, cause: 
         groups.local.host.spawn("group-timers", run_group_timers(groups.clone()));
         groups.local.host.spawn("offset-expiration", run_offset_expiration(groups.clone()));
     }
-    shards.insert(index, Shard { leader_epoch, load, loaded: false, groups: Map::new(), writes: Map::new() });
+    let shard = Shard {
+        leader_epoch,
+        load,
+        loaded: false,
+        groups: Map::new(),
+        writes: Map::new(),
+        has_unapplied_commit: false,
+    };
+    shards.insert(index, shard);
     groups.local.host.spawn("group-load", run_load(groups.clone(), replica.clone(), load, cause));
 }
 
@@ -188,6 +196,7 @@ async fn run_load(groups: Rc<GroupCoordinator>, replica: Rc<Replica>, load: u64,
     }
     if let Some(shard) = groups.shards.borrow_mut().get_mut(&index) {
         (shard.groups, shard.loaded) = (restored, true);
+        groups.check_loaded_offsets(replica.partition, shard);
     }
     consumer_groups.into_iter().for_each(|(name, group)| resume_consumer_group(&groups, index, &name, group, loaded));
     groups.share_groups.on_loaded(&groups.partitions, &replica, share_groups, loaded);

@@ -10,6 +10,7 @@ pub mod classic;
 pub mod consumer;
 pub mod context;
 pub mod coordinator;
+mod history;
 pub mod loading;
 pub mod member;
 pub mod offsets;

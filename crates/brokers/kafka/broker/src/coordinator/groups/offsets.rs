@@ -72,6 +72,11 @@ impl Offsets {
         self.staged.contains_key(&producer_id)
     }
 
+    /// Whether no commit is pending or staged.
+    pub fn is_stable(&self) -> bool {
+        self.pending.is_empty() && self.staged.is_empty()
+    }
+
     /// Whether a pending commit or an open transaction may change a partition's offset.
     pub fn is_unstable(&self, partition: Partition) -> bool {
         self.pending.contains_key(&partition) || self.staged.values().any(|staged| staged.contains_key(&partition))

@@ -14,7 +14,7 @@ pub enum Key {
 }
 
 /// A committed offset (OffsetCommitValue).
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct OffsetValue {
     /// The offset of the next record to be read.
     pub offset: i64,

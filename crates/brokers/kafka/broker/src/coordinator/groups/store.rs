@@ -68,6 +68,9 @@ pub async fn write_offsets(
         groups.local.settings.offset_commit_acks()
     };
     let written = append(groups, index, batch.build(0, -1), acks, cause).await;
+    if written.is_err() || producer.is_some() {
+        groups.on_unapplied_commit(index);
+    }
     let (written, event) = written.map_err(|error| match error {
         // The commit may or may not have been stored.
         ErrorCode::RequestTimedOut => ErrorCode::RequestTimedOut,

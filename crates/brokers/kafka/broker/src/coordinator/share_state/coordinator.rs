@@ -11,6 +11,7 @@ use wire::kafka::ErrorCode;
 use super::records;
 use super::state::{PartitionState, SharePartitionKey, StateUpdate, StoredState, UNSET_OFFSET};
 use crate::config::milliseconds;
+use crate::coordinator::history::ShardHistory;
 use crate::coordinator::internal_topic::{self, partition_count, partition_for};
 use crate::coordinator::replicated::{Change, ReplicatedMap};
 use crate::metadata::view::MetadataView;
@@ -77,6 +78,9 @@ impl ShareCoordinator {
         });
         if !read.await {
             return;
+        }
+        if let Some(history) = ShardHistory::at_log_end(&self.partitions, replica.partition) {
+            history.check_load((), &states);
         }
         let timeout = milliseconds(settings.share_coordinator_write_timeout_ms);
         let states = Rc::new(States::new(self.partitions.clone(), replica.clone(), timeout, states));
@@ -149,7 +153,13 @@ impl ShareCoordinator {
             });
             Ok(())
         });
-        store.await
+        store.await?;
+        if let Some(history) = ShardHistory::at_log_end(&self.partitions, states.partition())
+            && !states.is_appending()
+        {
+            history.record((), &*states.entries());
+        }
+        Ok(())
     }
 
     /// Creates the state, or resets it to a start offset.

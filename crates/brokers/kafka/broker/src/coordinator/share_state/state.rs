@@ -7,7 +7,7 @@ use wire::kafka::ErrorCode;
 pub const UNSET_OFFSET: i64 = -1;
 
 /// Identifies a share group's state of one partition.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct SharePartitionKey {
     pub group: String,
     pub topic_id: Uuid,
@@ -27,7 +27,7 @@ impl SharePartitionKey {
 }
 
 /// A range of offsets with the same delivery state and count.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct StateBatch {
     pub first_offset: i64,
     pub last_offset: i64,
@@ -37,7 +37,7 @@ pub struct StateBatch {
 }
 
 /// The state that a partition's leader reads.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct PartitionState {
     pub state_epoch: i32,
     /// The first offset that is not finished, or [`UNSET_OFFSET`].
@@ -66,7 +66,7 @@ pub struct StateUpdate {
 }
 
 /// The coordinator's entry for one [`SharePartitionKey`].
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct StoredState {
     pub state: PartitionState,
     /// The highest leader epoch that has read or written the state.

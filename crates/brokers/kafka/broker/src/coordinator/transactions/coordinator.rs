@@ -6,7 +6,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use host::Address;
+use host::{Address, StoreState};
 use sorted::Map;
 use tokio::sync::Mutex;
 use trace::{EventId, EventKind, Name, Partition};
@@ -17,6 +17,7 @@ use super::records::encode_key;
 use super::transaction::{Phase, Transaction};
 use crate::config::milliseconds;
 use crate::coordinator::groups::GroupCoordinator;
+use crate::coordinator::history::ShardHistory;
 use crate::coordinator::internal_topic::{self, AppendTarget, partition_count, partition_for};
 use crate::local::LocalNode;
 use crate::partitions::table::Partitions;
@@ -43,6 +44,18 @@ pub(super) struct Shard {
     /// Whether loading has finished.
     pub loaded: bool,
     pub entries: Map<String, Entry>,
+    /// Whether a write has failed since the load. The log may then have a state that `entries` lacks.
+    pub has_failed_write: bool,
+}
+
+impl Shard {
+    /// Hashes the fields that the log stores.
+    pub fn hash_transactions(&self) -> u64 {
+        let transactions = self.entries.iter().filter_map(|(id, entry)| Some((id, entry.current.as_ref()?)));
+        StoreState::hash_all(
+            transactions.map(|(id, it)| (id, it.producer, it.timeout_ms, it.phase, &it.partitions, it.started)),
+        )
+    }
 }
 
 /// A broker's transaction coordinator.
@@ -232,6 +245,12 @@ impl TransactionCoordinator {
         entry.write_in_progress = false;
         let event = self.local.host.emit(written?, stored_event(id, &next));
         entry.current = Some(next.clone());
+        if let Some(history) = ShardHistory::at_log_end(&self.partitions, Partition::new(TRANSACTIONS_TOPIC, index))
+            && !shard.has_failed_write
+            && !shard.entries.values().any(|entry| entry.write_in_progress)
+        {
+            history.record((), shard.hash_transactions());
+        }
         Ok(TxnTransition { current: next, event, written: Some((index, load)) })
     }
 
@@ -296,7 +315,11 @@ impl TransactionCoordinator {
             timeout,
             required_leader_epoch: Some(leader_epoch),
         };
-        match internal_topic::append(&self.partitions, to, batch.build(0, -1), cause).await {
+        let written = internal_topic::append(&self.partitions, to, batch.build(0, -1), cause).await;
+        if let Some(shard) = self.shards.borrow_mut().get_mut(&index) {
+            shard.has_failed_write |= written.is_err();
+        }
+        match written {
             Ok((_, event)) => Ok(event),
             Err(ErrorCode::NotLeaderOrFollower | ErrorCode::KafkaStorageError) => Err(ErrorCode::NotCoordinator),
             Err(

@@ -11,6 +11,7 @@ use super::completion::{run_completion, run_expirations, run_timeouts};
 use super::coordinator::{Entry, Shard, TransactionCoordinator, stored_event};
 use super::records::decode_key;
 use super::transaction::Transaction;
+use crate::coordinator::history::ShardHistory;
 use crate::coordinator::internal_topic;
 use crate::partitions::replica::Replica;
 
@@ -30,7 +31,7 @@ pub fn on_election(coordinator: &Rc<TransactionCoordinator>, replica: &Rc<Replic
         coordinator.local.host.spawn("transaction-expirations", run_expirations(coordinator.clone()));
     }
     coordinator.last_load_id.set(load);
-    let empty = Shard { leader_epoch, load, loaded: false, entries: Map::new() };
+    let empty = Shard { leader_epoch, load, loaded: false, entries: Map::new(), has_failed_write: false };
     coordinator.shards.borrow_mut().insert(index, empty);
     coordinator.local.host.spawn("transaction-load", run_load(coordinator.clone(), replica.clone(), load, cause));
 }
@@ -61,6 +62,9 @@ async fn run_load(coordinator: Rc<TransactionCoordinator>, replica: Rc<Replica>,
     if let Some(shard) = coordinator.shards.borrow_mut().get_mut(&index) {
         let entry = |(id, current)| (id, Entry { current: Some(current), write_in_progress: false });
         (shard.entries, shard.loaded) = (transactions.into_iter().map(entry).collect(), true);
+        if let Some(history) = ShardHistory::at_log_end(&coordinator.partitions, replica.partition) {
+            history.check_load((), shard.hash_transactions());
+        }
     }
     for (id, transaction) in open {
         // The previous coordinator may have died before it traced this state or sent all markers.

@@ -6,7 +6,7 @@ use trace::{Partition, TransactionState};
 use wire::kafka::ErrorCode;
 
 /// A transaction's state, Kafka's `TransactionState`.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Phase {
     /// The producer has not started a transaction.
     Empty,

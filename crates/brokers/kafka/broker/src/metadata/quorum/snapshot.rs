@@ -67,7 +67,7 @@ impl Snapshot {
 }
 
 /// Removes the differences that have no meaning: resources without settings, and the order of lost replicas.
-fn normalize(mut image: MetadataImage) -> MetadataImage {
+pub(super) fn normalize(mut image: MetadataImage) -> MetadataImage {
     image.settings.retain(|_, overrides| !overrides.is_empty());
     let partitions = image.topics.values_mut().flat_map(|topic| topic.partitions.values_mut());
     partitions.for_each(|partition| partition.lost.sort_unstable());
@@ -75,7 +75,7 @@ fn normalize(mut image: MetadataImage) -> MetadataImage {
 }
 
 /// Hashes every field of an image, independently of the encoding of snapshots.
-fn hash_image(image: &MetadataImage) -> u64 {
+pub(super) fn hash_image(image: &MetadataImage) -> u64 {
     let mut text = String::with_capacity(16 << 10);
     write!(text, "{image:?}").expect("writing to a string cannot fail");
     let mut hasher = Fingerprint::default();

@@ -1,5 +1,5 @@
-//! `producer-state/differs`: a replica takes a role with the producer state that a replay of its log gives. The replica
-//! has that state from snapshots, truncations and appends, and uses it only when a retry arrives.
+//! `producer-state/differs`: after a change of role or a truncation, a replica knows the producers that a replay of its
+//! log gives. `recovery/differs` cannot decide that, since it does not know which producers may have expired.
 //!
 //! Legal: a forgotten producer or batch, once the producer may have expired.
 //! Not checked: batches below the log start or in the compacted part; a log whose content is unknown after a power loss.

@@ -64,20 +64,13 @@ fn a_confirmed_acceptance_after_an_expired_lock_is_reported_unless_the_record_wa
 }
 
 #[test]
-fn a_member_that_recovers_less_than_it_had_flushed_is_reported() {
-    let recover = |zxid| {
-        let mut run = start();
-        run.emit_on_broker(1, EventKind::ZabFlushed { zxid: 5, members: 3 });
-        run.emit_on_broker(1, EventKind::ZabRecovered { zxid });
-        run
-    };
-    recover(6).assert_passes();
-    recover(4).assert_violations(&["recovery/incomplete"]);
-}
-
-#[test]
-fn a_wrong_index_and_a_deletion_before_a_sync_are_reported() {
-    for (rule, signature) in [("wrong-index", "storage/wrong-index"), ("not-durable", "storage/not-durable")] {
+fn each_broken_rule_of_storage_is_reported() {
+    for (rule, signature) in [
+        ("wrong-index", "storage/wrong-index"),
+        ("not-durable", "storage/not-durable"),
+        ("recovery/incomplete", "recovery/incomplete"),
+        ("recovery/differs", "recovery/differs"),
+    ] {
         let mut run = start();
         run.emit_on_broker(1, EventKind::StorageRuleBroken { rule: rule.into(), text: "breaks a rule".into() });
         run.assert_violations(&[signature]);

@@ -4,7 +4,7 @@
 use std::cell::{Cell, RefCell};
 
 use bytes::Bytes;
-use host::Time;
+use host::{StoreState, Time};
 use log::{Log, LogError};
 use quorum::OffsetAndEpoch;
 use trace::{EventId, EventKind};
@@ -15,6 +15,13 @@ use crate::config::milliseconds;
 use crate::metadata::quorum::image::MetadataImage;
 use crate::metadata::quorum::records;
 use crate::metadata::quorum::snapshot::{self, Snapshot};
+
+/// The name of the metadata's [`host::History`], which has the image of each snapshot.
+const IMAGE_HISTORY: &str = "the cluster's metadata";
+
+fn image_state(end: OffsetAndEpoch, hash: u64) -> StoreState {
+    StoreState::at((end.offset, end.epoch), hash)
+}
 
 /// The latest snapshot, and the counters that trigger the next one.
 pub(super) struct SnapshotState {
@@ -63,7 +70,13 @@ impl MetadataLog {
         }
         let snapshot = self.snapshot().expect("a snapshot covers the records before the log start");
         let now = snapshot.image().expect("the snapshot was validated when it was written or read");
-        let records = image.records_to_reach(&now).into_iter().map(|record| (snapshot.end.offset - 1, record));
+        let records = image.records_to_reach(&now);
+        if let Some(history) = self.host.disk().shared_history(IMAGE_HISTORY) {
+            let mut reached = image.clone();
+            records.iter().for_each(|record| _ = reached.apply(record));
+            history.check_recovery(image_state(snapshot.end, snapshot::hash_image(&snapshot::normalize(reached))));
+        }
+        let records = records.into_iter().map(|record| (snapshot.end.offset - 1, record));
         Some((records.collect(), snapshot.end.offset))
     }
 
@@ -84,7 +97,13 @@ impl MetadataLog {
         }
         let epoch = self.epoch_of(applied - 1);
         let snapshot = Snapshot::from_image(image, OffsetAndEpoch { epoch, offset: applied }, self.host.wall());
-        self.host.emit(self.cause(), snapshot.taken_event(image));
+        let taken = snapshot.taken_event(image);
+        if let EventKind::MetadataSnapshotTaken { applied: hash, .. } = taken
+            && let Some(history) = self.host.disk().shared_history(IMAGE_HISTORY)
+        {
+            history.record(image_state(snapshot.end, hash));
+        }
+        self.host.emit(self.cause(), taken);
         self.store_snapshot(snapshot).await;
         let retention = u64::try_from(settings.metadata_max_retention_bytes).unwrap_or(u64::MAX);
         if self.log.borrow().size() > retention {
