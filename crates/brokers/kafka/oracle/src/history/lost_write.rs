@@ -34,6 +34,8 @@ struct DeposedAck {
     at: u64,
     node: Name,
     successor: EventId,
+    /// Whether that leader follows an unclean election, so that the deposed one may have been the whole ISR.
+    is_unclean: bool,
 }
 
 #[derive(Default)]
@@ -76,6 +78,7 @@ impl Oracle for LostWrite {
                 at: ctx.event.at,
                 node: ctx.event.node,
                 successor: term.event,
+                is_unclean: term.unclean,
             });
         }
     }
@@ -180,7 +183,8 @@ impl LostWrite {
             let text =
                 format!("{} acknowledged it in epoch {}, when another broker led already", deposed.node, deposed.epoch);
             let caused_by = (deposed.event, deposed.at);
-            return LossExplanation { step: "by-deposed-leader", caused_by, cause: deposed.successor, text };
+            let step = if deposed.is_unclean { "after-unclean-election" } else { "by-deposed-leader" };
+            return LossExplanation { step, caused_by, cause: deposed.successor, text };
         }
         let fold = ctx.world.partition(partition).filter(|_| record.offset >= 0);
         fold.and_then(|fold| explain_by_election(fold, record)).unwrap_or_else(|| {
@@ -241,7 +245,9 @@ fn explain_by_election(fold: &PartitionFold, record: &Record) -> Option<LossExpl
     let mut terms_without_record =
         fold.terms.iter().filter(|term| term.event > record.sent && term.start <= record.offset);
     let later = terms_without_record.clone().find(|term| term.event > record.resolved);
-    let term = later.or_else(|| terms_without_record.next_back())?;
+    // An unclean leader may have other records at that offset, so its log need not be shorter.
+    let unclean = || fold.terms.iter().find(|term| term.event > record.sent && term.unclean);
+    let term = later.or_else(|| terms_without_record.next_back()).or_else(unclean)?;
     let loss = fold.replica(term.broker).and_then(|leader| leader.loss_of(record.offset, term.event));
     let loss = loss.filter(|loss| loss.event > record.sent);
     let step = match loss {
@@ -327,6 +333,14 @@ mod tests {
             .produce_acked_by_one(1, 0)
             .acked(0, 0);
         run.read(&[]).assert_violations(&["acked-one/by-deposed-leader"]);
+    }
+
+    #[test]
+    fn loss_to_an_unclean_leader_with_a_longer_log_is_explained_by_its_election() {
+        let mut run = new_run();
+        run.isr(1, &[1]).produce(1, 2).crash(1).elect_unclean(2).sent(0).produce(2, 1).hw(2, 1).acked(0, 0);
+        run.crash(2).restart(1, 2).elect_unclean(1).read(&[]);
+        run.assert_violations(&["acked-all/after-unclean-election"]);
     }
 
     #[test]
