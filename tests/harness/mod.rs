@@ -23,6 +23,7 @@ mod real_sockets;
 mod sabotage;
 mod scenarios;
 mod search;
+mod signatures;
 mod stories;
 mod supervisor;
 mod verdicts;
