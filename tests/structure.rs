@@ -251,7 +251,7 @@ fn each_module_of_plan_uses_only_earlier_ones() {
 
 #[test]
 fn each_module_of_scenario_uses_only_earlier_ones() {
-    let modules = "options syntax help table names draw read lint systems templates api import";
+    let modules = "options syntax help table names draw read lint systems expand templates api import";
     assert_layers("crates/model/scenario/src", modules);
 }
 
@@ -270,7 +270,7 @@ fn each_module_of_state_uses_only_earlier_ones() {
 #[test]
 fn each_module_of_deployment_uses_only_earlier_ones() {
     let modules = "message paths input environment_names syntax pod_timing edit origin settings shell table part \
-                   kafka rabbitmq activemq deployment reader application formats read";
+                   kafka rabbitmq activemq deployment import reader application formats read";
     assert_layers("crates/config/deployment/src", modules);
 }
 

@@ -4,6 +4,7 @@ mod causes;
 mod command_line;
 mod compose;
 pub mod control;
+mod deployments;
 mod evidence;
 mod fixes;
 mod folders;

@@ -1,7 +1,7 @@
 //! Checks the repository's Markdown pages: sample output must match the program's.
 //!
 //! All `console` blocks of a page run in order in one empty folder. A line that begins with `$ ` is a command, and the lines below it are its
-//! standard output and error, where a line `...` matches any lines and `[..]` any text. A `toml` block whose first line is `# NAME.toml` is
+//! standard output and error, where a line `...` matches any lines and `[..]` any text. A block whose first line is `# PATH.toml` or `# PATH.yaml` is
 //! written to that file first. A command must succeed, unless it ends with a comment such as `# exit status 1`.
 //!
 //! The commands of `sh` blocks need other files or programs, so only their options are checked here.
@@ -63,9 +63,9 @@ fn stale_samples(page: &Path) -> Vec<String> {
             .lines()
             .next()
             .and_then(|line| line.strip_prefix("# "))
-            .filter(|name| name.ends_with(".toml") && !name.contains(['/', ' ']));
+            .filter(|name| name.ends_with(&format!(".{language}")) && !name.contains(' '));
         match (language, file) {
-            ("toml", Some(file)) => fs::write(folder.0.join("work").join(file), block).unwrap(),
+            ("toml" | "yaml", Some(file)) => folder.write(Path::new("work").join(file), block),
             ("console", _) => {
                 for sample in format!("\n{block}").split("\n$ ").skip(1) {
                     let (command, expected) = sample.split_once('\n').unwrap_or((sample, ""));

@@ -7,7 +7,7 @@ use crate::support::{Folder, assert_contains, assert_status, command, json_lines
 
 const SCENARIO: &str = "scenarios/a.toml";
 
-fn git(folder: &Folder, arguments: &str) -> String {
+pub fn git(folder: &Folder, arguments: &str) -> String {
     let identity = ["-c", "user.name=test", "-c", "user.email=test@example.org"];
     let output = Command::new("git").args(identity).args(arguments.split(' ')).current_dir(&folder.0).output().unwrap();
     assert!(output.status.success(), "{}", printed(&output));

@@ -123,22 +123,21 @@ fn a_scenario_with_the_topics_of_a_cluster_runs_with_its_settings() {
     // Pasting on Windows or from a document changes the line endings and the column separators.
     for (name, described) in [("mine", TOPICS.to_owned()), ("pasted", TOPICS.replace('\t', "  ").replace('\n', "\r\n"))]
     {
-        folder.write("topics.txt", described);
+        folder.write(format!("{name}.txt"), described);
         folder.write("server.properties", BROKER);
-        assert_exit(&folder.0, &["new", name, "--topics", "topics.txt"], 0);
+        assert_exit(&folder.0, &["new", name, "--topics", &format!("{name}.txt")], 0);
     }
-    let written = |name| fs::read_to_string(folder.0.join("scenarios").join(name)).unwrap();
-    let mine = written("mine.toml");
-    assert_eq!(written("pasted.toml").replace("pasted", "mine"), mine);
-    assert_contains(
-        &mine,
-        &[
-            "brokers     = 3    # broker-1 is 101, broker-2 is 102, broker-3 is 103\n",
-            "name        = \"__consumer_offsets\"\npartitions  = 10\nreplication = 3\n",
-            "assignment  = [[1, 2, 3], [2, 3, 1]]\nconfig      = { cleanup.policy = \"compact,delete\", min.insync.replicas = 2 }\n",
-            "name        = \"audit\"\npartitions  = 1\nreplication = 1\nassignment  = [[3]]\n",
-        ],
-    );
+    let planned = |name: &str| {
+        text(&assert_exit(&folder.0, &["plan", &format!("scenarios/{name}.toml"), "--toml"], 0).stdout).to_string()
+    };
+    let mine = planned("mine");
+    assert_eq!(planned("pasted").replace("pasted", "mine"), mine);
+    let plan = scenario::parse_plan("plan", &mine).unwrap();
+    let topics =
+        Vec::from_iter(plan.topics().iter().map(|it| (it.name.as_str(), it.partitions, it.assignment.clone())));
+    let orders = ("orders.v1", 2, Some(vec![vec![1, 2, 3], vec![2, 3, 1]]));
+    assert_eq!(topics, [orders, ("__consumer_offsets", 10, None), ("audit", 1, Some(vec![vec![3]]))]);
+    assert_eq!(plan.topics()[0].config.text("cleanup.policy").as_deref(), Some("compact,delete"));
     let arguments = ["run", "scenarios/mine.toml", "--properties", "server.properties", "--trace", "none"];
     let output = assert_exit(&folder.0, &arguments, 1);
     assert_contains(&text(&output.stdout), &["INCOMPLETE", "the run ignores min.insync.replica"]);

@@ -187,10 +187,8 @@ fn the_search_of_a_new_scenario_draws_each_failure_at_steps_and_its_plans_read_b
         let template =
             scenario::ProgramTemplate { system, name, command: list("true"), dir, reads: list("a"), writes: list("b") };
         let text = template.render_ordered();
-        let written = resolve_text(&text, &[], 1);
         let options = scenario::Options { variant: Some("search".into()), ..Default::default() };
-        let search =
-            Scenario::parse("", &(text + &scenario::search_variant_for_programs(&written, true)), &options).unwrap();
+        let search = Scenario::parse("", &text, &options).unwrap();
         let plans: Vec<Plan> = (0..40).map(|seed| search.resolve(seed, None).unwrap()).collect();
         plans
             .iter()

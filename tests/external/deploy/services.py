@@ -92,7 +92,7 @@ class GitHub(Service):
                 job = self.new_job()
                 (job.folder / "temp").mkdir()
                 (job.folder / "summary").touch()
-                job.env |= {"RUNNER_TEMP": str(job.folder / "temp"), "GITHUB_STEP_SUMMARY": str(job.folder / "summary")}
+                job.env |= {"GITHUB_ACTIONS": "true", "RUNNER_TEMP": str(job.folder / "temp"), "GITHUB_STEP_SUMMARY": str(job.folder / "summary")}
                 jobs.setdefault(name, []).append(job)
                 if shard == lost_shard:
                     job.failed = True

@@ -261,6 +261,22 @@ class GitHubExample(Pipeline, Repository):
         self.assertTrue(job.failed, job.log)
         self.assertRegex(job.log, r"(?m)^::error file=service/app.py,line=(7|18),")
 
+    def test_harmful_change_to_a_repository_of_manifests_fails_at_its_line(self):
+        shutil.rmtree(self.repository / "snapshots")
+        self.scenario.unlink()
+        guide = (ROOT / "docs/guides/own-cluster.md").read_text()
+        files = {name: f"# {name}\n{text}" for name, text in re.findall(r"```\w+\n# (\S+)\n(.*?)```", guide, re.DOTALL)}
+        self.assertEqual(list(files), ["deploy/kafka.yaml", "scenarios/production.toml"])
+        self.add_to_main(files)
+        self.assert_job(self.pull_request(), True, "1 same")
+        manifest = files["deploy/kafka.yaml"]
+        (self.repository / "deploy/kafka.yaml").write_text(manifest.replace("min.insync.replicas: 2", "min.insync.replicas: 3"))
+        self.commit()
+        line = manifest[: manifest.index("min.insync.replicas")].count("\n") + 1
+        job = self.pull_request()
+        self.assert_job(job, False, "1 worse")
+        self.assertRegex(job.log, rf"(?m)^::error file=deploy/kafka.yaml,line={line},")
+
     def test_unfinished_table_withdraws_no_alert(self):
         self.add_service(accepts_first=True)
         self.nightly["jobs"] = {"tables": self.nightly["jobs"]["tables"]}

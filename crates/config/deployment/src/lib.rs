@@ -9,6 +9,7 @@ mod deployment;
 mod edit;
 mod environment_names;
 mod formats;
+mod import;
 mod input;
 pub mod kafka;
 mod message;

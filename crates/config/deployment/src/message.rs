@@ -76,6 +76,11 @@ impl Message {
         Some(format!("{} ({})", self.ignored_setting.as_ref()?, self.location))
     }
 
+    /// The message in the form of those about a scenario.
+    pub fn to_diagnostic(&self) -> plan::Diagnostic {
+        plan::Diagnostic::of_line(&self.location.file, self.location.line, &self.text, self.help.as_deref())
+    }
+
     /// Adds the action that the user can take.
     pub fn help(self, help: impl Into<String>) -> Message {
         Message { help: Some(help.into()), ..self }

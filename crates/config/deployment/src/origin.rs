@@ -21,6 +21,11 @@ pub enum Origin {
 }
 
 impl Origin {
+    /// Whether the value is a guess.
+    pub fn is_assumed(&self) -> bool {
+        matches!(self, Origin::Assumed(_))
+    }
+
     /// The line that gives the value, if there is one.
     pub fn location(&self) -> Option<&Location> {
         match self {

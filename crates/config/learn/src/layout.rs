@@ -3,37 +3,8 @@
 use toml_edit::{Array, Decor, DocumentMut, Item, RawString, Table, TableLike, Value};
 
 /// The maximum width of a line, in characters.
-const MAX_WIDTH: usize = 120;
+pub(crate) const MAX_WIDTH: usize = 120;
 const INDENT: &str = "    ";
-/// The tables with which a learned scenario begins: its input, its checks, and the user's services.
-const FIRST_TABLES: [&str; 6] = ["caller", "producer", "expect", "service", "consumer", "processor"];
-
-/// Moves the input, the checks and the services before the other tables. Tables of one kind keep their order, which numbers the nodes.
-pub fn with_input_and_checks_first(text: &str) -> String {
-    let Ok(document) = toml_edit::Document::parse(text) else { return text.to_owned() };
-    let mut starts = Vec::new();
-    for (name, item) in document.iter() {
-        let rank = FIRST_TABLES.iter().position(|first| *first == name).unwrap_or(FIRST_TABLES.len());
-        let tables = item.as_array_of_tables().into_iter().flatten().chain(item.as_table());
-        let headers = tables.filter(|table| !table.is_dotted()).filter_map(Table::span);
-        starts.extend(headers.map(|header| (section_start(text, header.start), rank)));
-    }
-    starts.sort_unstable();
-    let Some(&(head_end, _)) = starts.first() else { return text.to_owned() };
-    let ends = starts.iter().skip(1).map(|(start, _)| *start).chain([text.len()]);
-    let mut sections = Vec::from_iter(starts.iter().zip(ends).map(|(&(start, rank), end)| (rank, &text[start..end])));
-    sections.sort_by_key(|(rank, _)| *rank);
-    let parts = [&text[..head_end]].into_iter().chain(sections.into_iter().map(|(_, section)| section));
-    Vec::from_iter(parts.map(str::trim_end)).join("\n\n") + "\n"
-}
-
-/// The offset of the comments that introduce the header at `header`, or else of the header.
-fn section_start(text: &str, header: usize) -> usize {
-    match text[..header].rfind("\n\n").map(|blank| blank + 2) {
-        Some(start) if text[start..header].lines().all(|line| line.starts_with('#')) => start,
-        _ => header,
-    }
-}
 
 /// Whether a line of the text is wider than 120 characters.
 pub fn has_wide_line(text: &str) -> bool {
@@ -53,7 +24,7 @@ fn width(text: &str) -> usize {
     text.chars().count()
 }
 
-fn raw(text: Option<&RawString>) -> &str {
+pub(crate) fn raw(text: Option<&RawString>) -> &str {
     text.and_then(RawString::as_str).unwrap_or_default()
 }
 
@@ -116,7 +87,7 @@ fn trim_suffix(decor: &mut Decor) {
 }
 
 /// The text of a value, without the spaces and comments around it.
-fn bare(value: &Value) -> String {
+pub(crate) fn bare(value: &Value) -> String {
     value.clone().decorated("", "").to_string()
 }
 
@@ -254,7 +225,6 @@ mod tests {
         for system in System::ALL.iter().copied() {
             let program = template(system, "s");
             for text in [scenario::template(system, "s"), program.render(), program.render_for_requests(80, "/")] {
-                let text = text + &scenario::search_variant(system, false);
                 assert!(!has_wide_line(&text), "{text}");
                 assert_eq!(with_short_lines(&text), text);
             }
@@ -264,22 +234,11 @@ mod tests {
     #[test]
     fn templates_with_long_names_are_broken_and_keep_their_plans() {
         for system in System::ALL.iter().copied() {
-            let text = template(system, &"long-name".repeat(5)).render() + &scenario::search_variant(system, false);
-            let laid_out = with_short_lines(&with_input_and_checks_first(&text));
+            let text = template(system, &"long-name".repeat(5)).render();
+            let laid_out = with_short_lines(&crate::compact(&text));
             assert!(has_wide_line(&text) && !has_wide_line(&laid_out), "{laid_out}");
             assert_eq!(plan(&laid_out), plan(&text));
         }
-    }
-
-    #[test]
-    fn the_input_and_the_checks_come_first_with_their_comments_and_subtables() {
-        let head = "# Head\nschema = 1\n";
-        let cluster = "\n[cluster]\n# brokers = 1\n";
-        let service = "\n[[service]]\n# port = 1\n";
-        let input = "\n# Input\n[[caller]]\nbody = '''\n\n[x]\n'''\n\n[[caller.setup]]\n";
-        let checks = "\n[expect]\nflows = []\n";
-        let text = [head, cluster, service, input, checks].concat();
-        assert_eq!(with_input_and_checks_first(&text), [head, input, checks, service, cluster].concat());
     }
 
     #[test]

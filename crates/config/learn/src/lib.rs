@@ -6,6 +6,7 @@
 
 mod checks;
 mod commands;
+mod compact;
 mod counters;
 mod destinations;
 mod document;
@@ -41,6 +42,7 @@ use plan::keys::Section;
 
 use self::checks::Observations;
 pub use self::commands::add_runtime_options;
+pub use self::compact::compact;
 use self::document::Document;
 use self::follow::Followed;
 use self::probes::{Probes, Varying};

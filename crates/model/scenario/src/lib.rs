@@ -6,6 +6,7 @@
 
 mod api;
 mod draw;
+mod expand;
 mod help;
 mod import;
 mod lint;
@@ -24,15 +25,16 @@ pub use self::api::plans::{
     exceeds_memory, exceeds_resident_memory, parse_condition, parse_plan, parse_selector, unapplied, warnings,
 };
 pub use self::api::scenario::Scenario;
+pub use self::api::search::{SEARCH, WRITTEN};
 pub use self::draw::extend::Continuation;
 pub use self::help::arguments::QueueArgument;
 pub use self::help::glossary::{GLOSSARY, Term};
 pub use self::help::kafka::write_errors::{WRITE_ERRORS, WriteError};
 pub use self::help::templates::ProgramTemplate;
-pub use self::import::kafka::described::{DescribedCluster, DescribedTopic, Remark, scenario_of};
+pub use self::import::kafka::described::{DescribedTopic, Remark, described_topics};
 pub use self::import::kafka::properties::original::PassedSettings;
 pub use self::import::kafka::properties::{Destination, Properties, Topology, Unapplied};
-pub use self::options::{Folder, Options, ReadFile};
+pub use self::options::{DeploymentFiles, Folder, ImportedDeployment, Options, ReadDeployment, ReadFile};
 pub use self::read::variants::Variant;
 #[cfg(not(target_arch = "wasm32"))]
 pub use self::syntax::secret_files::Place as SecretPlace;
@@ -41,5 +43,5 @@ pub use self::systems::is_original_setting;
 pub use self::systems::kafka::properties::format::{Property, parse as parse_properties};
 pub use self::systems::kafka::properties::harmless::is_harmless;
 pub use self::systems::rabbitmq::arguments::QUEUE_ARGUMENTS;
-pub use self::templates::search::{search_variant, search_variant_for_programs};
+pub use self::templates::deployment::{DeploymentTemplate, TemplateCluster};
 pub use self::templates::template;

@@ -1,8 +1,9 @@
 //! Defines what the caller gives the reader besides a scenario's text.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use plan::Encoders;
+use plan::{Diagnostic, Encoders, FileLine};
 
 /// The changes that the command line makes to a scenario before it is checked, and the means to check it.
 #[derive(Clone, Debug, Default)]
@@ -17,6 +18,8 @@ pub struct Options {
     pub folder: Option<Folder>,
     /// Tries the schemas and example records. A scenario that a user wrote needs that, and a plan that has run does not.
     pub encoders: Option<&'static dyn Encoders>,
+    /// Reads the files of `cluster.from`, which also needs `folder`.
+    pub read_deployment: Option<ReadDeployment>,
 }
 
 /// Compares what decides the plans.
@@ -40,3 +43,38 @@ pub struct Folder {
 
 /// Reads and decodes a text file of at most so many bytes. An error is a sentence that names the file.
 pub type ReadFile = fn(&Path, u64) -> Result<String, String>;
+
+/// Reads the files that describe a cluster. The first argument is the scenario's folder. An error without a line is shown at `from`.
+pub type ReadDeployment = fn(&Path, &DeploymentFiles) -> Result<ImportedDeployment, Diagnostic>;
+
+/// The value of `cluster.from`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct DeploymentFiles {
+    /// The files and folders, relative to the scenario's folder.
+    pub paths: Vec<String>,
+    /// As `--profile` of `odradek assess`.
+    pub profiles: Vec<String>,
+    /// As `--var`.
+    pub variables: BTreeMap<String, String>,
+    /// As `--cluster`.
+    pub cluster: Option<String>,
+}
+
+/// A deployment as the tables of a scenario.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct ImportedDeployment {
+    /// The lines of a TOML document, each with the line of the files that gives it. A `[[producer]]` or `[[consumer]]` there is no
+    /// service: it has the keys of an application, and in `uses` the names of its topics or queues unless it may use any.
+    pub lines: Vec<(String, Option<FileLine>)>,
+    /// The files that were read.
+    pub files: Vec<String>,
+    /// The parts that no file gives, or that are simulated in another form, each as a phrase.
+    pub assumed: Vec<String>,
+    /// The lines that have no effect, or are not applied.
+    pub warnings: Vec<Diagnostic>,
+}
+
+impl ImportedDeployment {
+    /// The key with the topics or queues of an application.
+    pub const USES: &str = "uses";
+}

@@ -51,9 +51,16 @@ impl Candidate {
 
     /// The values of `--set`.
     pub fn changes(&self) -> impl Iterator<Item = String> {
-        let element =
-            if self.name.is_empty() { self.section.to_owned() } else { format!("{}.{}", self.section, self.name) };
-        self.settings.iter().map(move |(key, value)| format!("{element}.{key}={value}"))
+        self.settings.iter().map(|(key, value)| format!("{}={value}", self.path(key)))
+    }
+
+    /// The path of one of the element's keys.
+    pub fn path(&self, key: &str) -> String {
+        if self.name.is_empty() {
+            format!("{}.{key}", self.section)
+        } else {
+            format!("{}.{}.{key}", self.section, self.name)
+        }
     }
 
     /// For example `acks = "all" for shop`.

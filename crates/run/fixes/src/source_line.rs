@@ -1,12 +1,52 @@
-//! Finds the line of a scenario's file on which a candidate's setting is written.
+//! Finds the line on which a candidate's setting is written: in the scenario's file, or in those of its deployment.
 
+use std::fmt;
+
+use plan::Plan;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
+use crate::Source;
 use crate::candidate::Candidate;
 
+/// The candidates that one change of one line carries out, such as those of all topics that inherit a setting.
+pub struct Edit<'a> {
+    pub first: &'a Candidate,
+    others: usize,
+    /// For example `kafka.yaml:12`.
+    place: Option<String>,
+}
+
+impl fmt::Display for Edit<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.first.describe())?;
+        if self.others > 0 {
+            write!(f, " and {} more", self.others)?;
+        }
+        self.place.iter().try_for_each(|place| write!(f, " ({place})"))
+    }
+}
+
+pub fn edits<'a>(plan: &Plan, candidates: &'a [Candidate], source: Option<Source<'_>>) -> Vec<Edit<'a>> {
+    let mut edits: Vec<Edit<'a>> = Vec::new();
+    for candidate in candidates {
+        let recorded = plan.origin.line_of(&candidate.path(&candidate.settings[0].0)).map(ToString::to_string);
+        let is_same = |edit: &&mut Edit<'_>| {
+            recorded.is_some() && edit.place == recorded && edit.first.settings == candidate.settings
+        };
+        match edits.iter_mut().find(is_same) {
+            Some(edit) => edit.others += 1,
+            None => {
+                let written = || source.and_then(|(file, text)| Some(format!("{file}:{}", line_of(text, candidate)?)));
+                edits.push(Edit { first: candidate, others: 0, place: recorded.or_else(written) });
+            }
+        }
+    }
+    edits
+}
+
 /// The line of the candidate's first key, from 1. If the file leaves that key at its default, the line of the element's name.
-pub fn line_of(text: &str, candidate: &Candidate) -> Option<usize> {
+fn line_of(text: &str, candidate: &Candidate) -> Option<usize> {
     let document = DeTable::parse(text).ok()?;
     let section = document.get_ref().get(candidate.section)?;
     let table = match section.get_ref().as_array() {

@@ -12,7 +12,7 @@ use state::story::Wait;
 
 use crate::candidate::{Candidate, apply};
 use crate::experiments::{Experiments, RunOptions};
-use crate::source_line::line_of;
+use crate::source_line::edits;
 use crate::{MAX_RUNS, Source, kafka, queue};
 
 /// The oracles that report a message that no consumer has processed.
@@ -85,16 +85,16 @@ pub fn try_settings(
         let Some(report) = experiments.report(&changed, next).ok()? else { continue };
         let changed = &report.outcome.record;
         if !violation.expected && changed.conclusion() == Conclusion::Pass {
-            return Some(describe(candidates, "the same seed passes", source));
+            return Some(describe(plan, candidates, "the same seed passes", source));
         }
         if violation.expected && changed.violations.is_empty() && changed.missed_fault().is_none() {
-            return Some(describe(candidates, "the same seed has no violation", source));
+            return Some(describe(plan, candidates, "the same seed has no violation", source));
         }
         if !violation.expected
             && let Some(remaining) = remaining_failure(record, violation, changed)
         {
             let result = format!("the same seed no longer has this failure, but fails the check {}", remaining.oracle);
-            partial.get_or_insert(describe(candidates, &result, source));
+            partial.get_or_insert(describe(plan, candidates, &result, source));
         }
     }
     partial
@@ -135,19 +135,16 @@ fn propose(plan: &Plan, record: &RunRecord, first: &ViolationRecord) -> Vec<Cand
     candidates
 }
 
-fn describe(candidates: &[Candidate], result: &str, source: Option<Source<'_>>) -> Remedy {
-    let causes: Vec<&str> = candidates.iter().filter_map(|candidate| candidate.cause.as_deref()).collect();
+fn describe(plan: &Plan, candidates: &[Candidate], result: &str, source: Option<Source<'_>>) -> Remedy {
+    let edits = edits(plan, candidates, source);
+    let causes: Vec<&str> = edits.iter().filter_map(|edit| edit.first.cause.as_deref()).collect();
     let cause = if causes.is_empty() { None } else { Some(causes.join(" ")) };
-    Remedy { cause, fix: Some(describe_fix(candidates, result, source)), is_absent: false }
+    Remedy { cause, fix: Some(describe_fix(plan, candidates, result, source)), is_absent: false }
 }
 
 /// `result` is a sentence about the run that had the changes.
-pub fn describe_fix(candidates: &[Candidate], result: &str, source: Option<Source<'_>>) -> Fix {
-    let with_line = |candidate: &Candidate| {
-        let place = source.and_then(|(file, text)| Some(format!(" ({file}:{})", line_of(text, candidate)?)));
-        candidate.describe() + &place.unwrap_or_default()
-    };
-    let changes: Vec<String> = candidates.iter().map(with_line).collect();
+pub fn describe_fix(plan: &Plan, candidates: &[Candidate], result: &str, source: Option<Source<'_>>) -> Fix {
+    let changes: Vec<String> = edits(plan, candidates, source).iter().map(ToString::to_string).collect();
     Fix {
         text: format!("{}. With that, {result}.", changes.join(", and ")),
         tried: candidates.iter().flat_map(Candidate::changes).collect(),

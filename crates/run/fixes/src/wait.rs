@@ -101,7 +101,7 @@ pub fn find_fix(
         Some(wait) => format!("{run} waits {} s", wait.seconds),
         None => format!("{run} has no such wait"),
     };
-    Ok(Some(describe_fix(&best.changes, &result, source)))
+    Ok(Some(describe_fix(baseline.plan, &best.changes, &result, source)))
 }
 
 impl Baseline<'_> {

@@ -156,7 +156,9 @@ impl KafkaView<'_> {
 
     /// The maximum of a duration over the partitions of `target`.
     fn longest(&self, target: &Target, of: impl Fn(&Partition, &PartitionState) -> u64) -> Option<i64> {
-        let partitions = self.state.partitions.iter().filter(|(partition, _)| is_in(target, partition));
+        let (Target::Name(topic) | Target::Partition(topic, _)) = target else { return None };
+        let of_topic = self.state.partitions.range(Partition::new(topic, 0)..=Partition::new(topic, i32::MAX));
+        let partitions = of_topic.filter(|(partition, _)| is_in(target, partition));
         partitions.map(|(partition, state)| of(partition, state) as i64).max()
     }
 

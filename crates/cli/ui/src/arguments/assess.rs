@@ -60,7 +60,7 @@ pub struct Assess {
     /// Write the findings as SARIF, for annotations in pull requests.
     #[arg(long, value_name = "FILE", help_heading = "Pipelines")]
     pub sarif: Option<PathBuf>,
-    /// Write the scenarios of the cells and findings to this folder.
+    /// Write the scenarios of the cells and findings to this folder, and deployment.toml, which refers to your files.
     #[arg(long, value_name = "DIR", help_heading = "Repeat a cell")]
     pub scenarios: Option<PathBuf>,
     /// Run only this scenario of the assessment, as `odradek run` does.

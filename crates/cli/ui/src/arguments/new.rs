@@ -2,18 +2,19 @@
 
 use std::path::PathBuf;
 
-use clap::Args;
+use clap::{ArgGroup, Args};
 
 use super::assess;
 
 /// `odradek new`
 #[derive(Args)]
+#[command(group(ArgGroup::new("files").args(["from", "topics"])))]
 pub struct New {
     /// The scenario's name. Odradek writes scenarios/NAME.toml. With --learn, you can also give the path of an existing scenario.
     pub name: String,
-    /// Copy the topics of your cluster from the output of `kafka-topics --describe`, or from any file that `assess` reads; `-` reads standard input.
-    #[arg(long, value_name = "FILE")]
-    pub topics: Option<PathBuf>,
+    /// Take the cluster and its topics or queues from a file or folder that `assess` reads, such as manifests or the output of `kafka-topics --describe` (repeatable). The scenario refers to the files; `-` copies from standard input.
+    #[arg(long, value_name = "FILE|FOLDER")]
+    pub topics: Vec<PathBuf>,
     /// The kind of broker: kafka, rabbitmq or activemq.
     #[arg(long, value_name = "NAME", default_value = "kafka", value_parser = system)]
     pub system: plan::System,
@@ -27,14 +28,14 @@ pub struct New {
     /// With --from: include only this service, and the services that it depends on or names in its variables; repeat the option, or separate names with commas.
     #[arg(long, value_name = "SERVICE", requires = "from", value_delimiter = ',')]
     pub only: Vec<String>,
-    /// With --from: an active profile of compose; repeat the option, or separate names with commas.
-    #[arg(long, value_name = "NAME", requires = "from", value_delimiter = ',')]
+    /// With --from or --topics: an active profile; repeat the option, or separate names with commas.
+    #[arg(long, value_name = "NAME", requires = "files", value_delimiter = ',')]
     pub profile: Vec<String>,
-    /// With --from: the value of a variable of compose (repeatable).
-    #[arg(long, value_name = "NAME=VALUE", requires = "from", value_parser = assess::variable)]
+    /// With --from or --topics: the value of a variable (repeatable).
+    #[arg(long, value_name = "NAME=VALUE", requires = "files", value_parser = assess::variable)]
     pub var: Vec<(String, String)>,
-    /// With --from: the broker to simulate if the file has several: kafka, rabbitmq or activemq.
-    #[arg(long, value_name = "NAME", requires = "from")]
+    /// With --from or --topics: the cluster to simulate if the files have several, such as kafka or prod.
+    #[arg(long, value_name = "NAME", requires = "files")]
     pub cluster: Option<String>,
     /// With --from: use the programs and databases installed on this machine instead of container images.
     #[arg(long, requires = "from")]

@@ -30,7 +30,7 @@ impl Repeat {
         // The accepted findings decide the scenarios of the edited files.
         words.extend(arguments.accept.iter().map(|file| option("--accept", &file.display().to_string())));
         if paths.iter().all(|path| path.is_file() || path.is_dir()) {
-            let needed = without_unused_variables(paths, options, deployment).variables;
+            let needed = deployment_files::without_unused_variables(paths, options, deployment).variables;
             words.extend(needed.iter().map(|(name, value)| option("--var", &format!("{name}={value}"))));
         } else {
             // A pipe cannot be read again to find the variables that matter.
@@ -50,15 +50,6 @@ impl Repeat {
         };
         format!("{} {arguments}", program())
     }
-}
-
-fn without_unused_variables(paths: &[PathBuf], options: &Options, deployment: &Deployment) -> Options {
-    options.variables.keys().fold(options.clone(), |needed, name| {
-        let mut fewer = needed.clone();
-        fewer.variables.remove(name);
-        let is_unused = deployment_files::read(paths, &fewer).is_ok_and(|other| other.cluster == deployment.cluster);
-        if is_unused { fewer } else { needed }
-    })
 }
 
 /// Spells a path so that it is not parsed as an option.

@@ -6,9 +6,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use assess::{Assessment, ScenarioFile};
+use deployment::{Deployment, Options};
 use runner::error::CliError;
 
+use crate::deployment_files::import;
 use crate::{input, output};
+
+/// The name of the scenario that refers to the assessed files.
+const DEPLOYMENT: &str = "deployment";
 
 pub const SCENARIO: output::Kind = output::Kind("a scenario", |file| output::start_of(file).starts_with(MARKER));
 
@@ -53,4 +58,15 @@ pub fn write(
         output::write(&file_of(folder, &scenario.name), SCENARIO, format!("{MARKER}\n{}", scenario.text))?;
     }
     Ok(())
+}
+
+/// Writes the scenario of the whole deployment. Those of the cells have a reduced cluster, and so do not refer to the files.
+pub fn write_deployment(
+    folder: &Path,
+    deployment: &Deployment,
+    paths: &[PathBuf],
+    options: &Options,
+) -> Result<(), CliError> {
+    let text = import::new_scenario(DEPLOYMENT, folder, deployment, paths, options);
+    output::write(&file_of(folder, DEPLOYMENT), SCENARIO, format!("{MARKER}\n{text}"))
 }

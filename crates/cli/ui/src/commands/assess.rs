@@ -59,6 +59,7 @@ pub fn assess(arguments: &Assess) -> Result<Status, CliError> {
     }
     if let Some(folder) = &arguments.scenarios {
         scenario_folder::write(folder, &report.assessment, &runner.scenarios)?;
+        scenario_folder::write_deployment(folder, &deployment, &arguments.paths, &options)?;
     }
     Ok(report.gate.status(&report.assessment))
 }

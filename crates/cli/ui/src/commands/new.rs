@@ -1,4 +1,4 @@
-//! `odradek new`: writes a commented scenario to start from.
+//! `odradek new`: writes a scenario to start from.
 
 use std::fs;
 use std::io::Write;
@@ -13,7 +13,8 @@ use super::new_learn;
 use super::new_secrets::Referring;
 use crate::arguments::New;
 use crate::arguments::command_line::program;
-use crate::input::source::on_disk;
+use crate::deployment_files::{self, import};
+use crate::input::source::{Source, on_disk};
 
 const FOLDER: &str = "scenarios";
 
@@ -38,18 +39,16 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
     } else if !arguments.from.is_empty() {
         return super::new_from::new_from(arguments, &path, sample.as_ref());
     }
-    let text = match (&arguments.topics, &arguments.command[..]) {
-        (Some(path), _) => crate::brokers::kafka::topics::topics(arguments, path)?,
-        (None, []) => scenario::template(arguments.system, &arguments.name),
-        (None, [command]) => with_stubs(arguments, &program_scenario(arguments, command, sample.as_ref())?)?,
-        (None, _) => return Err(CliError::input("error: --command can be repeated only with --from")),
+    let text = match &arguments.command[..] {
+        [] if !arguments.topics.is_empty() => deployment_scenario(arguments, &path)?,
+        [] => scenario::template(arguments.system, &arguments.name),
+        [command] => with_stubs(arguments, &program_scenario(arguments, command, sample.as_ref())?)?,
+        _ => return Err(CliError::input("error: --command can be repeated only with --from")),
     };
-    // The settings of an imported cluster stay as they are, including its defaults.
-    let whole = text.clone() + &search_variant(arguments.system, &text, arguments.topics.is_some());
     if arguments.learn {
-        return new_learn::complete(arguments, &path, Some(&whole), sample.as_ref());
+        return new_learn::complete(arguments, &path, Some(&text), sample.as_ref());
     }
-    create_scenario(arguments, &path, &whole)?;
+    create_scenario(arguments, &path, &text)?;
     let mut out = std::io::stdout().lock();
     writeln!(out, "wrote {}", path.display())?;
     if arguments.command.is_empty() {
@@ -111,12 +110,25 @@ pub(super) fn with_stubs(arguments: &New, text: &str) -> Result<String, CliError
     }
 }
 
-/// The variants that follow the text of a new scenario.
-pub(super) fn search_variant(system: plan::System, text: &str, keeps_cluster: bool) -> String {
-    match Scenario::parse("", text, &Default::default()).and_then(|scenario| scenario.resolve(1, None)) {
-        Ok(plan) if plan.has_programs() => scenario::search_variant_for_programs(&plan, keeps_cluster),
-        _ => scenario::search_variant(system, keeps_cluster),
+/// Returns a valid scenario for the files of `--topics`, and prints the remarks about them.
+fn deployment_scenario(arguments: &New, path: &Path) -> Result<String, CliError> {
+    let New { name, topics, system, profile, var, cluster, .. } = arguments;
+    let options = deployment_files::options(profile, var, cluster);
+    let deployment = deployment_files::read(topics, &options)?;
+    let described = deployment.cluster.system();
+    if ![described, plan::System::default()].contains(system) {
+        return Err(CliError::input(format!("error: --topics describes {described}, and --system says {system}")));
     }
+    create_folder_of(path)?;
+    let text = import::new_scenario(name, Path::new(FOLDER), &deployment, topics, &options);
+    let mut scenario = Source::unwritten(path, &text).parse(&Default::default())?;
+    if scenario.assumed.is_empty() {
+        // A scenario that has the tables itself does not show the remarks later.
+        let imported = deployment.import();
+        (scenario.assumed, scenario.deployment_warnings) = (imported.assumed, imported.warnings);
+    }
+    import::print_remarks(&scenario);
+    Ok(text)
 }
 
 /// Writes a new scenario, with references in place of its secrets.

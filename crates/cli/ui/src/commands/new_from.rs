@@ -51,8 +51,8 @@ pub(super) fn new_from(arguments: &New, path: &Path, sample: Option<&Sample>) ->
     // The file is in scenarios/, below the current folder.
     let write = if arguments.learn { Application::scenario_without_examples } else { Application::scenario };
     let text = write(&application, &arguments.name, Path::new(".."));
-    let variant = application.system().map(|system| super::new::search_variant(system, &text, true));
-    let text = text + variant.as_deref().unwrap_or("\n# [chaos]\n");
+    // The built-in variant `search` needs a cluster.
+    let text = if application.system().is_some() { text } else { text + "\n# [chaos]\n" };
     if let Err(error) = super::new::parse(&text) {
         let first = &error.diagnostics[0];
         let line =

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use learn::layout::{has_wide_line, with_input_and_checks_first, with_short_lines};
+use learn::layout::{has_wide_line, with_short_lines};
 use learn::samples::{Message, Sample};
 use learn::{Additions, Learned, RunResult, Runner};
 use outcome::{CheckResult, Conclusion};
@@ -87,7 +87,7 @@ pub(super) fn complete(
         }
     })?;
     if text.is_some() {
-        super::new::create_scenario(arguments, path, &with_input_and_checks_first(&learned.text))?;
+        super::new::create_scenario(arguments, path, &learn::compact(&learned.text))?;
     } else {
         let scenario = Referring::completed(&original, learned.text.clone(), path);
         // The user's own file keeps its order, and its lines if they are wide already.

@@ -103,7 +103,8 @@ fn describe_undrawn_faults(scenarios: &[(&Path, Scenario)]) -> Vec<String> {
         }
         let scenario = &variants[0].1;
         let draws = |name: &&String| scenario.with_variant(name).is_ok_and(|variant| variant.chaos.is_some());
-        match scenario.variants.iter().map(|variant| &variant.name).find(draws) {
+        let built_in = scenario.has_built_in_search().then(|| scenario::SEARCH.to_owned());
+        match scenario.variants.iter().map(|variant| &variant.name).chain(&built_in).find(draws) {
             Some(other) => warnings.push(format!(
                 "no faults were drawn for {}; its variant `{other}` draws them: leave --variant out",
                 name_of(scenario.name(), scenario.variant())
@@ -144,7 +145,12 @@ pub(super) fn load<'a>(arguments: &Sweep, files: &'a [PathBuf]) -> Result<Loaded
                 let message = format!("error: {} is a plan: it has one seed; use `odradek replay`", path.display());
                 return Err(CliError::input(message));
             }
-            Ok(variants) => scenarios.extend(variants.into_iter().map(|scenario| (path.as_path(), scenario))),
+            Ok(mut variants) => {
+                if !arguments.crash_points {
+                    add_built_in_search(&mut variants);
+                }
+                scenarios.extend(variants.into_iter().map(|scenario| (path.as_path(), scenario)));
+            }
             Err(error) if is_named => return Err(error),
             Err(error) => {
                 runner::progress::print_error(&error);
@@ -159,6 +165,22 @@ pub(super) fn load<'a>(arguments: &Sweep, files: &'a [PathBuf]) -> Result<Loaded
         return Err(CliError::input("error: there is no valid scenario to sweep"));
     }
     Ok(Loaded { scenarios, invalid })
+}
+
+/// Adds the built-in variant `search` to a scenario without random faults or variants.
+fn add_built_in_search(variants: &mut Vec<Scenario>) {
+    let [scenario] = variants.as_slice() else { return };
+    if !scenario.is_searched_in_sweeps() {
+        return;
+    }
+    let search = scenario.with_variant(scenario::SEARCH).map_err(CliError::from);
+    match search.and_then(|mut search| input::containers::resolve_scenario(&mut search).map(|()| search)) {
+        Ok(search) => variants.push(search),
+        // `--set` may name a written fault, which the search does not have.
+        Err(error) => {
+            errln!("note: {} is swept without the built-in variant `search`, which gives this {error}", scenario.name())
+        }
+    }
 }
 
 /// Prepares the originals for the sweep's first seed.

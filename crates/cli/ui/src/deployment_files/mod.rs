@@ -1,5 +1,6 @@
 //! Reads the files and folders that describe a cluster, such as a compose file.
 
+pub mod import;
 pub mod kafka;
 
 use std::collections::BTreeSet;
@@ -47,6 +48,8 @@ pub fn collect(paths: &[PathBuf]) -> Result<Collected, CliError> {
 pub struct Collected {
     inputs: Vec<Input>,
     skipped: Vec<Message>,
+    /// The files of folders that may be text, and were not read.
+    unreadable: Vec<Message>,
     /// The files of folders that do not decode, each with the reason. Their lossy text only shows whether they are needed.
     undecoded: Vec<(PathBuf, String)>,
     /// The canonical paths that the user named.
@@ -63,12 +66,17 @@ impl Collected {
     /// # Errors
     /// If a file is invalid, or the files describe no cluster or several.
     pub fn read(&self, options: &Options) -> Result<Deployment, CliError> {
-        let mut deployment = read_inputs(&self.inputs, options)?;
+        self.complete(deployment::read(&self.inputs, &Disk, options).map_err(CliError::refusal)?)
+    }
+
+    /// Checks that the files which a deployment was read from are intact, and lists those that were not read.
+    fn complete(&self, mut deployment: Deployment) -> Result<Deployment, CliError> {
+        protect(&deployment);
         let is_used = |path: &Path| deployment.files.iter().any(|file| Path::new(&file.path) == path);
         if let Some((path, reason)) = self.undecoded.iter().find(|(path, _)| is_used(path)) {
             return Err(CliError::invalid(path, reason));
         }
-        deployment.skipped.extend_from_slice(&self.skipped);
+        deployment.skipped.extend(self.skipped.iter().chain(&self.unreadable).cloned());
         Ok(deployment)
     }
 
@@ -102,7 +110,9 @@ impl Collected {
         for path in entries {
             self.check_limits(root)?;
             let name = path.file_name().unwrap_or_default().to_string_lossy();
-            let is_excluded = name.starts_with('.') || (path.is_dir() && SKIPPED_FOLDERS.contains(&&*name));
+            // Odradek's own results ignore themselves in git.
+            let has_runs = name == "runs" && path.join(".gitignore").is_file();
+            let is_excluded = name.starts_with('.') || (path.is_dir() && SKIPPED_FOLDERS.contains(&&*name)) || has_runs;
             let Ok(canonical) = path.canonicalize() else { continue };
             if is_excluded || self.named.contains(&canonical) || !self.visited.insert(canonical) {
                 continue;
@@ -110,8 +120,10 @@ impl Collected {
             if path.is_dir() {
                 self.add_folder(&path, root)?;
             } else if path.is_file() {
+                let remark = |text| Message::new(Location { file: path.display().to_string().into(), line: 1 }, text);
                 match folder_file(&path) {
-                    Ok(bytes) => {
+                    Ok(None) => self.skipped.push(remark("this is not a text file".to_owned())),
+                    Ok(Some(bytes)) => {
                         let text = charset_of(&path, &bytes).decode(&bytes).unwrap_or_else(|reason| {
                             self.undecoded.push((path.clone(), reason));
                             encoding::decode_lossy(&bytes).replace("\r\n", "\n")
@@ -119,10 +131,7 @@ impl Collected {
                         self.folder_bytes += text.len();
                         self.inputs.push(Input { path, text, is_from_folder: true });
                     }
-                    Err(reason) => {
-                        let location = Location { file: path.display().to_string().into(), line: 1 };
-                        self.skipped.push(Message::new(location, reason));
-                    }
+                    Err(reason) => self.unreadable.push(remark(reason)),
                 }
             }
         }
@@ -190,11 +199,22 @@ fn text_in(path: &Path, charset: fn(&Path, &[u8]) -> Charset) -> Result<String, 
 /// # Errors
 /// As [`read`].
 pub fn read_inputs(inputs: &[Input], options: &Options) -> Result<Deployment, CliError> {
-    let deployment = deployment::read(inputs, &Disk, options);
-    let deployment = deployment.map_err(CliError::refusal)?;
-    // The other files of a folder stay unprotected, so that a report can replace an earlier one.
+    deployment::read(inputs, &Disk, options).inspect(protect).map_err(CliError::refusal)
+}
+
+/// The other files of a folder stay unprotected, so that a report can replace an earlier one.
+fn protect(deployment: &Deployment) {
     deployment.files.iter().for_each(|summary| input::protect(Path::new(&summary.path)));
-    Ok(deployment)
+}
+
+/// The options without the variables that do not change the cluster of these files.
+pub fn without_unused_variables(paths: &[PathBuf], options: &Options, deployment: &Deployment) -> Options {
+    options.variables.keys().fold(options.clone(), |needed, name| {
+        let mut fewer = needed.clone();
+        fewer.variables.remove(name);
+        let is_unused = read(paths, &fewer).is_ok_and(|other| other.cluster == deployment.cluster);
+        if is_unused { fewer } else { needed }
+    })
 }
 
 fn shown_path(path: &Path) -> PathBuf {
@@ -220,15 +240,17 @@ fn referenced_text(path: &Path, charset: fn(&Path, &[u8]) -> Charset) -> Result<
     text.map_err(CliError::without_label)
 }
 
-/// The bytes of a text file in a folder, or the reason why it is skipped.
-fn folder_file(path: &Path) -> Result<Vec<u8>, String> {
+/// The bytes of a file in a folder, or the reason why it cannot be read. `None` if it is not text.
+fn folder_file(path: &Path) -> Result<Option<Vec<u8>>, String> {
     let peek = |limit| {
         let bytes = input::peek(path, limit).ok_or("this file cannot be read")?;
-        if encoding::decode_lossy(&bytes).contains('\0') { Err("this is not a text file") } else { Ok(bytes) }
+        Ok::<_, String>(if encoding::decode_lossy(&bytes).contains('\0') { None } else { Some(bytes) })
     };
-    peek(SNIFFED_BYTES)?;
+    if peek(SNIFFED_BYTES)?.is_none() {
+        return Ok(None);
+    }
     if path.metadata().is_ok_and(|metadata| metadata.len() > TEXT_LIMIT) {
         return Err(format!("this file is larger than the limit of {} MiB", TEXT_LIMIT >> 20));
     }
-    Ok(peek(TEXT_LIMIT)?)
+    peek(TEXT_LIMIT)
 }

@@ -63,6 +63,7 @@ fn parse(source: &Source, changes: &Changes, variant: Option<&str>) -> Result<Sc
     let is_on_original = original.is_some() || scenario.as_ref().is_ok_and(|it| it.original().is_selected());
     files.iter().for_each(|file| file.warn_of_unapplied(is_on_original));
     let scenario = scenario?;
+    crate::deployment_files::import::print_remarks(&scenario);
     let mut table = scenario::PassedSettings::of(&scenario);
     let mut first: Vec<String> = Vec::new();
     if is_on_original {

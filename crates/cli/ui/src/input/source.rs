@@ -65,7 +65,8 @@ impl Source {
     /// Parses the scenario and applies `options`.
     pub fn parse(&self, options: &Options) -> Result<Scenario, ScenarioError> {
         let folder = Some(scenario::Folder { path: self.folder.clone(), read: read_named_file });
-        let options = Options { folder, encoders: Some(&formats::AllEncoders), ..options.clone() };
+        let read_deployment = Some(crate::deployment_files::import::read as _);
+        let options = Options { folder, read_deployment, encoders: Some(&formats::AllEncoders), ..options.clone() };
         Scenario::parse(&self.name, &self.text, &options)
     }
 }

@@ -13,10 +13,15 @@ pub fn of_pages(pages: &[Page]) -> String {
     for entry in new_findings(pages) {
         let line = entry.code.iter().find_map(line_of);
         let (file, number) = line.map_or((entry.file.as_str(), 1), |line| (line.file.as_str(), line.line));
-        let (file, title) = (escape_property(&shorten(Path::new(file))), escape_property(&entry.name));
-        text += &format!("::error file={file},line={number},title={title}::{}\n", escape(&message(entry)));
+        text += &command("error", &shorten(Path::new(file)), number as usize, &entry.name, &message(entry));
     }
     text
+}
+
+/// One annotation of a line. `level` is `error` or `warning`.
+pub fn command(level: &str, file: &str, line: usize, title: &str, message: &str) -> String {
+    let (file, title) = (escape_property(file), escape_property(title));
+    format!("::{level} file={file},line={line},title={title}::{}\n", escape(message))
 }
 
 /// A line break would let a user's text begin a command of its own.

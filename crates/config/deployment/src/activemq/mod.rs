@@ -4,6 +4,7 @@ mod combine;
 mod part;
 mod pattern;
 mod setting;
+mod tables;
 
 pub(crate) use self::combine::combine;
 pub(crate) use self::part::{Name, Part, PolicyMap};

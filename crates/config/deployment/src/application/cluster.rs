@@ -5,8 +5,8 @@ use plan::write::text;
 use scenario::Scenario;
 
 use crate::reader::Broker;
-use crate::table::Table;
-use crate::{Cluster, Location, Message, Origin, activemq};
+use crate::table::{Table, Tables};
+use crate::{Cluster, Message};
 
 /// The broker of an application.
 #[derive(Debug)]
@@ -37,9 +37,7 @@ impl ClusterTables {
         };
         let head = Table::new("[cluster]", "simulated").text("system", system.name()).list("aliases", aliases);
         let (tables, destination) = match cluster {
-            Some(Cluster::Kafka(cluster)) => cluster.tables(head, warnings),
-            Some(Cluster::RabbitMq(cluster)) => cluster.tables(head, login, warnings),
-            Some(Cluster::ActiveMq(cluster)) => activemq_tables(cluster, head, warnings),
+            Some(cluster) => described_tables(cluster, head, login, warnings),
             None if broker == Broker::Kafka => {
                 let config = ["offsets.topic.replication.factor", "transaction.state.log.replication.factor"];
                 let config = config.into_iter().chain(["transaction.state.log.min.isr"]);
@@ -56,29 +54,32 @@ impl ClusterTables {
 
     /// Removes the topics or queues if a scenario cannot have all of them, and returns the reason.
     pub fn remove_invalid(&mut self) -> Option<String> {
-        if self.tables.len() <= 1 {
+        if self.tables.iter().all(Table::is_of_nodes) {
             return None;
         }
         let head = "schema = 1\nname = \"a\"\nintent = \"a\"\nservice = [{ name = \"_\", command = [\"a\"] }]\n";
         let text = self.tables.iter().fold(head.to_owned(), |text, table| text + &table.render());
         let error = Scenario::parse("", &text, &Default::default()).err()?;
-        self.tables.truncate(1);
+        self.tables.retain(Table::is_of_nodes);
         self.destination = None;
         Some(error.diagnostics[0].message.clone())
     }
 }
 
-/// ActiveMQ creates a destination when a client first uses it, so none is declared.
-fn activemq_tables(
-    cluster: &activemq::Cluster,
+/// The tables without any assumption, and the first topic or queue that a line declares.
+fn described_tables(
+    cluster: &Cluster,
     head: Table,
+    login: &[(&str, String)],
     warnings: &mut Vec<Message>,
 ) -> (Vec<Table>, Option<String>) {
-    let settings = cluster.settings.iter().chain(cluster.destinations.iter().flat_map(|it| &it.policy));
-    let origins = settings.map(|setting| &setting.origin).filter_map(Origin::location);
-    let warning = |location: &Location| {
-        Message::new(location.clone(), "this setting of ActiveMQ is not applied").ignoring("a setting of ActiveMQ")
-    };
-    warnings.extend(origins.map(warning));
-    (vec![head.value("brokers", cluster.brokers.value)], None)
+    let Tables { nodes, mut destinations, warnings: left_out, .. } = cluster.tables(head, login);
+    warnings.extend(left_out);
+    // ActiveMQ creates a destination when a client first uses it, so none is declared.
+    if matches!(cluster, Cluster::ActiveMq(_)) {
+        destinations.clear();
+    }
+    let destinations = Vec::from_iter(destinations.into_iter().filter_map(Table::without_assumed));
+    let first = destinations.iter().find_map(Table::destination).map(str::to_owned);
+    (nodes.into_iter().filter_map(Table::without_assumed).chain(destinations).collect(), first)
 }

@@ -236,7 +236,7 @@ pub(crate) fn assume_zones(nodes: &mut [Node], line: &Location) {
     let reason = format!("{line} does not say how many zones there are, so the nodes are spread over {ASSUMED_ZONES}");
     let (brokers, others): (Vec<_>, Vec<_>) = nodes.iter_mut().partition(|node| node.role.is_broker());
     for (index, node) in brokers.into_iter().enumerate().chain(others.into_iter().enumerate()) {
-        node.rack = Some(Sourced::assumed(format!("zone-{}", index % ASSUMED_ZONES + 1), &reason));
+        node.rack = Some(Sourced::assumed(super::zones::name(index % ASSUMED_ZONES), &reason));
     }
 }
 

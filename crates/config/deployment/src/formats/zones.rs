@@ -64,6 +64,11 @@ fn zone_key(map: &yaml::Node) -> Option<&Entry> {
     map.entry("topologyKey").filter(|entry| entry.node.text().is_some_and(is_zone))
 }
 
+/// The name of a zone that the files only count, from 0: `a`, `b` and so on.
+pub(crate) fn name(index: usize) -> String {
+    ('a'..='z').nth(index).map_or_else(|| format!("zone-{}", index + 1), String::from)
+}
+
 /// The warning for brokers without racks of which several share a zone. `placements` has one item for each group of
 /// brokers, and `help` says how the format switches rack awareness on.
 pub(crate) fn missing_racks(placements: &[Placement], nodes: &[Node], help: &str) -> Option<Message> {

@@ -13,6 +13,7 @@ mod version;
 pub(crate) use self::combine::combine;
 pub(crate) use self::nodes::undescribed_node;
 pub(crate) use self::part::{Part, PartTopic};
+pub use self::tables::OF_CONTROLLERS;
 use crate::{EditSite, Origin, Settings, Sourced};
 
 /// A Kafka cluster. All its settings are simulated, are valid, and have the names and units of Java's.

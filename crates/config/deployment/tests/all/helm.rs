@@ -73,7 +73,7 @@ fn the_last_generation_applies_overrides_by_role_and_ignores_extra_config() {
     assert_eq!(roles(&deployment), [Role::Controller, Role::Broker, Role::Broker]);
     assert_eq!((setting(&deployment, 1, MIN_ISR), setting(&deployment, 1, "num.partitions")), (Some("2"), None));
     let broker = &kafka(&deployment).nodes[2];
-    assert_eq!((broker.id, broker.rack.as_ref().unwrap().value.as_str()), (Some(101), "zone-2"));
+    assert_eq!((broker.id, broker.rack.as_ref().unwrap().value.as_str()), (Some(101), "b"));
     assert_eq!(ineffective_lines(&deployment), [4]);
 }
 

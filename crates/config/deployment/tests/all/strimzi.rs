@@ -66,7 +66,7 @@ fn a_well_configured_cluster_has_three_assumed_zones_and_no_remarks() {
     let deployment = read_one(WELL_CONFIGURED);
     assert_eq!((&deployment.ineffective, &deployment.warnings), (&Vec::new(), &Vec::new()));
     let racks: Vec<_> = kafka(&deployment).nodes[3..].iter().map(|node| node.rack.as_ref().unwrap()).collect();
-    assert_eq!(racks.iter().map(|rack| &rack.value).collect::<Vec<_>>(), ["zone-1", "zone-2", "zone-3"]);
+    assert_eq!(racks.iter().map(|rack| &rack.value).collect::<Vec<_>>(), ["a", "b", "c"]);
     assert!(matches!(racks[0].origin, Origin::Assumed(_)));
 }
 

@@ -51,7 +51,7 @@ fn only_the_attached_configuration_and_msks_defaults_apply() {
     let (cluster, settings) = (kafka(&deployment), broker_settings(kafka(&deployment)));
     assert_eq!((count(cluster, Role::Broker), count(cluster, Role::ZooKeeper)), (4, 3));
     let racks: Vec<&str> = cluster.nodes[..4].iter().map(|node| &*node.rack.as_ref().unwrap().value).collect();
-    assert_eq!((racks, &*cluster.version.value), (vec!["zone-1", "zone-2", "zone-1", "zone-2"], "3.6.0"));
+    assert_eq!((racks, &*cluster.version.value), (vec!["a", "b", "a", "b"], "3.6.0"));
     assert_eq!(topics(cluster), [("invoices", 6, 2), ("reminders", 2, 2)]);
     assert_eq!(settings.value("min.insync.replicas"), Some("2"));
     let unclean = settings.get("unclean.leader.election.enable").unwrap();

@@ -11,7 +11,7 @@ pub struct Diagnostic {
     pub file: String,
     /// The line, from 1; 0 if the diagnostic concerns the whole file or a flag.
     pub line: usize,
-    /// The column in characters, from 1; 0 if `line` is 0.
+    /// The column in characters, from 1; 0 if the diagnostic concerns the whole line or file.
     pub column: usize,
     /// The description of the problem.
     pub message: String,
@@ -36,12 +36,19 @@ impl Diagnostic {
             width: 0,
         }
     }
+
+    /// A diagnostic that concerns a line, which is not quoted.
+    pub fn of_line(file: &str, line: usize, message: impl Into<String>, suggestion: Option<&str>) -> Self {
+        Diagnostic { line, ..Diagnostic::of_file(file, message, suggestion) }
+    }
 }
 
 impl fmt::Display for Diagnostic {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.line == 0 {
             write!(f, "{}: {}", self.file, self.message)?;
+        } else if self.column == 0 {
+            write!(f, "{}:{}: {}", self.file, self.line, self.message)?;
         } else if self.source.is_empty() {
             write!(f, "{}:{}:{}: {}", self.file, self.line, self.column, self.message)?;
         } else {

@@ -51,6 +51,13 @@ pub struct Location {
     pub bytes: Range<usize>,
 }
 
+impl Location {
+    /// The line in which the range begins, from 1.
+    pub fn line(&self) -> usize {
+        self.source.lines().starts.partition_point(|line_start| *line_start <= self.bytes.start)
+    }
+}
+
 /// Omits the text, which all locations in a file share.
 impl std::fmt::Debug for Location {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {

@@ -13,6 +13,7 @@ pub(crate) mod expressions;
 pub(crate) mod grammar;
 pub(crate) mod learning;
 pub(crate) mod nodes;
+pub(crate) mod origin;
 pub mod placeholders;
 mod security;
 mod services;
@@ -24,7 +25,7 @@ mod zones;
 
 use std::collections::BTreeMap;
 
-use crate::diagnostics::location::Location;
+use self::origin::Origin;
 use crate::keys::declare_keys;
 use crate::tables::flow::matching::Aggregate;
 use crate::{
@@ -97,21 +98,6 @@ declare_keys! {
         SEED("seed", example = "1"): u64, without_cluster => seed;
         /// In a plan: the seed for the order in which ready tasks run.
         SCHEDULE_SEED("schedule_seed", example = "1"): u64, without_cluster => schedule_seed;
-    }
-}
-
-/// The source locations of a scenario's parts. Ignored by equality.
-#[derive(Clone, Debug, Default)]
-pub struct Origin {
-    /// The file's name.
-    pub file: String,
-    /// The location of each part, by its path, such as `fault.cut`.
-    pub locations: BTreeMap<String, Location>,
-}
-
-impl PartialEq for Origin {
-    fn eq(&self, _: &Origin) -> bool {
-        true
     }
 }
 

@@ -46,6 +46,10 @@ declare_keys! {
 
     /// The kind and the number of the brokers.
     pub mod machines {
+        /// The files or folders that describe the cluster, as `odradek assess` takes them. They give its nodes, zones, version,
+        /// settings, topics or queues, and the clients' settings; other keys override them. A table has `paths`, `profile`, `var`
+        /// and `cluster`.
+        FROM("from", example = r#""../deploy""#): Custom;
         /// The kind of broker: "kafka", the default, "rabbitmq" or "activemq", which have other tables and keys.
         SYSTEM("system", example = r#""kafka""#): Custom;
         /// The number of brokers: broker-1, broker-2 and so on.

@@ -43,7 +43,7 @@ declare_keys! {
         /// Instead of `group`: the share group whose members share the records, as the consumers of a queue do
         /// (KIP-932). Needs `controllers`.
         SHARE_GROUP("share_group", example = r#""jobs""#): String, for_programs;
-        /// The topics to read.
+        /// The topics to read. `*` in a name matches any text.
         TOPICS("topics", example = r#"["orders"]"#): Vec<String> = Vec::new(), for_programs;
         /// The subscription pattern of a group member. Also matches topics that are created later.
         PATTERN("pattern", example = r#""orders.*""#): Option<String> = None, for_programs => pattern;

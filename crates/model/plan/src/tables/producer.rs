@@ -35,7 +35,7 @@ declare_keys! {
 
     /// The place to which a producer of Kafka writes.
     pub mod kafka_destination {
-        /// The topic to write to.
+        /// The topic to write to. With `*`, each matching topic gets a producer NAME-TOPIC, and a share of `rate`.
         TOPIC("topic", example = r#""orders""#): String = String::new(), for_programs;
         /// The consumer to call directly for each record, without a broker.
         DIRECT("direct", example = r#""mail-service""#): Option<String> = None => direct;
@@ -43,7 +43,7 @@ declare_keys! {
 
     /// The records that a producer sends, on any kind of broker.
     pub mod workload {
-        /// The rate at which each node sends records.
+        /// The rate at which each node sends records, or bytes of their values, as in "2MB/s".
         RATE("rate", example = r#""20/s""#): Rate = Rate::LOWEST, always => rate;
         /// In addition to `rate`, each node sends `count` at once, as fast as its client takes them. `at` counts from
         /// the start of chaos, as for a fault; default: 0s.
@@ -52,7 +52,7 @@ declare_keys! {
         KEYS("keys", example = "16"): u32 = 64, always => keys;
         /// The template of a key.
         KEY("key", example = r#""member-{k}""#): String => key;
-        /// The size of a value, as an alternative to `template` or `fields`; default: 100B.
+        /// The size of a value, as an alternative to `template` or `fields`; default: 100B, and 1kB with a `rate` in bytes.
         VALUE("value", example = r#""100B""#): Size = Size(100), always;
         /// The template of a value.
         TEMPLATE("template", example = r#""order {n} of {key}""#): String;

@@ -7,4 +7,5 @@ mod parse;
 pub(crate) mod paths;
 pub(crate) mod plans;
 pub(crate) mod scenario;
+pub(crate) mod search;
 mod source;

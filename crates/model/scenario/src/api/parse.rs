@@ -3,19 +3,25 @@
 use plan::diagnostic::unknown;
 use plan::{Plan, Problem, ScenarioError, System};
 
+use super::search::{SEARCH, WRITTEN};
 use super::source::Source;
 use crate::options::Options;
-use crate::syntax::changes::apply_overrides;
 use crate::syntax::document::{self, Item};
 use crate::syntax::variants::{self, Layout};
 use crate::table::report::Report;
-use crate::{Scenario, draw, read, systems};
+use crate::{Scenario, draw, expand, read, systems};
 
 /// Reads and checks a scenario or plan.
-pub(super) fn scenario(file: &str, source: Source) -> Result<Scenario, ScenarioError> {
+pub(super) fn scenario(file: &str, mut source: Source) -> Result<Scenario, ScenarioError> {
     let mut report = new_report(file, &source, &source.options.set);
     let Some(document) = document::parse(0, &source.text, &mut report) else { return Err(report.into_error()) };
-    let (scenario, report) = read(file, document.clone(), &source.options, &[], report);
+    if let Some(name) = source.options.variant.clone()
+        && [SEARCH, WRITTEN].contains(&name.as_str())
+        && variants::find(&document, &name).is_none()
+    {
+        source.built_in = built_in_variant(file, &source, &name)?;
+    }
+    let (scenario, report) = read(file, document.clone(), &source, &source.options, &[], report);
     if !report.is_empty() {
         return Err(report.into_error());
     }
@@ -47,7 +53,8 @@ pub(super) fn scenario(file: &str, source: Source) -> Result<Scenario, ScenarioE
             if other == *options {
                 continue; // read above
             }
-            let report = read(file, document.clone(), &other, &[], new_report(file, &scenario.source, &other.set)).1;
+            let report = new_report(file, &scenario.source, &other.set);
+            let report = read(file, document.clone(), &scenario.source, &other, &[], report).1;
             if !report.is_empty() {
                 return Err(report.into_error());
             }
@@ -56,13 +63,24 @@ pub(super) fn scenario(file: &str, source: Source) -> Result<Scenario, ScenarioE
     Ok(scenario)
 }
 
+/// The changes of a built-in variant, which depend on the scenario without it.
+fn built_in_variant(file: &str, source: &Source, name: &str) -> Result<Option<Vec<String>>, ScenarioError> {
+    let without_variant = |set: &[String]| {
+        let options = Options { variant: None, set: set.to_vec(), ..source.options.clone() };
+        scenario(file, Source { options, ..source.clone() })
+    };
+    // A value of `--set` may be valid only with the variant's `[chaos]`.
+    let plain = without_variant(&source.options.set).or_else(|error| without_variant(&[]).or(Err(error)))?;
+    Ok(plain.built_in_variant(name))
+}
+
 /// Reads only the draft plan, with the settings that a seed drew.
 pub(super) fn draft(file: &str, source: &Source, drawn_settings: &[String]) -> Result<Plan, ScenarioError> {
     let Source { text, options, .. } = source;
     let flags: Vec<String> = options.set.iter().chain(drawn_settings).cloned().collect();
     let mut report = new_report(file, source, &flags);
     let Some(document) = document::parse(0, text, &mut report) else { return Err(report.into_error()) };
-    match read(file, document, options, drawn_settings, report) {
+    match read(file, document, source, options, drawn_settings, report) {
         (Some(scenario), report) if report.is_empty() => Ok(scenario.draft),
         (_, report) => Err(report.into_error()),
     }
@@ -71,20 +89,21 @@ pub(super) fn draft(file: &str, source: &Source, drawn_settings: &[String]) -> R
 fn read(
     file: &str,
     mut document: Item,
+    source: &Source,
     options: &Options,
     drawn_settings: &[String],
     mut report: Report,
 ) -> (Option<Scenario>, Report) {
     let layout = Layout::of(&document);
-    let chosen = layout.choose(options.variant.as_deref());
+    let changes = source.changes(options, &layout, drawn_settings);
     // A line that all variants share may be wrong in only one of them.
     let is_ambiguous = layout.has_tables && (options.variant.is_some() || layout.default.is_none());
-    report.variant = if is_ambiguous { chosen.map(str::to_owned) } else { None };
-    variants::apply_tables(&mut document, chosen);
-    apply_overrides(&mut document, options, chosen, drawn_settings, &mut report);
+    report.variant = if is_ambiguous { changes.variant.map(str::to_owned) } else { None };
+    let Some(expansion) = expand::document(&mut document, changes, &mut report) else { return (None, report) };
     let (sections, mut report) = read::document(file, &document, systems::of_document, report);
-    let scenario = sections.map(|sections| Scenario::new(sections, layout));
+    let scenario = sections.map(|sections| Scenario::new(sections, layout, expansion));
     if let (Some(variant_name), Some(scenario)) = (&options.variant, &scenario)
+        && source.built_in.is_none()
         && !scenario.variants.iter().any(|variant| variant.name == *variant_name)
     {
         let problem = match scenario.variants.as_slice() {

@@ -9,6 +9,7 @@ use super::effective::Effective;
 use super::parse;
 use super::source::Source;
 use crate::draw::extend::Continuation;
+use crate::expand::Expansion;
 use crate::options::Options;
 use crate::read::CrashPoints;
 use crate::read::Sections;
@@ -28,6 +29,10 @@ pub struct Scenario {
     pub chaos: Option<Chaos>,
     /// The `[[variant]]` tables, in file order.
     pub variants: Vec<Variant>,
+    /// The parts that the files of `cluster.from` leave open, each as a phrase such as `3 zones`.
+    pub assumed: Vec<String>,
+    /// The lines of those files that have no effect, or are not applied.
+    pub deployment_warnings: Vec<Diagnostic>,
     /// The plan without anything that is drawn. Its seeds are placeholders.
     pub(crate) draft: Plan,
     pub(crate) crash_points: CrashPoints,
@@ -38,10 +43,29 @@ pub struct Scenario {
 }
 
 impl Scenario {
-    pub(super) fn new(sections: Sections, layout: Layout) -> Scenario {
-        let Sections { seed, schedule_seed, chaos, variants, draft, crash_points, single_instances } = sections;
+    pub(super) fn new(sections: Sections, mut layout: Layout, expansion: Expansion) -> Scenario {
+        let Sections { seed, schedule_seed, chaos, variants, mut draft, crash_points, single_instances } = sections;
+        let Expansion { values, files, assumed, warnings: deployment_warnings } = expansion;
+        if !files.is_empty() {
+            // The text does not show which kind of broker the files describe.
+            layout.systems.iter_mut().for_each(|(_, system)| *system = draft.system());
+        }
+        draft.origin.values = values.into();
+        draft.origin.deployment_files = files;
         let source = Source::default();
-        Scenario { seed, schedule_seed, chaos, variants, draft, crash_points, single_instances, layout, source }
+        Scenario {
+            seed,
+            schedule_seed,
+            chaos,
+            variants,
+            assumed,
+            deployment_warnings,
+            draft,
+            crash_points,
+            single_instances,
+            layout,
+            source,
+        }
     }
 
     /// Whether any consumer has a group. Does not depend on the seed.
@@ -93,8 +117,8 @@ impl Scenario {
     /// # Errors
     /// If the text, an override or a file that the text names is invalid. All errors are reported together.
     pub fn parse(file: &str, text: &str, options: &Options) -> Result<Scenario, ScenarioError> {
-        let files = Files::new(options.folder.clone());
-        parse::scenario(file, Source { text: text.into(), options: options.clone(), files, digests: BTreeMap::new() })
+        let files = Files::new(options);
+        parse::scenario(file, Source { text: text.into(), options: options.clone(), files, ..Source::default() })
     }
 
     /// The scenario's name.
@@ -107,9 +131,11 @@ impl Scenario {
         &self.draft.intent
     }
 
-    /// The variant that [`Options::variant`] named, if any.
+    /// The variant that [`Options::variant`] named, if any. The built-in [`WRITTEN`](crate::WRITTEN) is the scenario itself, so that its
+    /// runs have the same names with and without it.
     pub fn variant(&self) -> Option<&str> {
-        self.source.options.variant.as_deref()
+        let is_unchanged = self.source.built_in.as_ref().is_some_and(Vec::is_empty);
+        self.source.options.variant.as_deref().filter(|_| !is_unchanged)
     }
 
     /// The variant that applies if none is named. It then runs alone, as if the file had no variants.
@@ -123,7 +149,10 @@ impl Scenario {
     /// As [`Scenario::parse`].
     pub fn with_variant(&self, name: &str) -> Result<Scenario, ScenarioError> {
         let options = Options { variant: Some(name.to_owned()), ..self.source.options.clone() };
-        parse::scenario(&self.draft.origin.file, Source { options, digests: BTreeMap::new(), ..self.source.clone() })
+        parse::scenario(
+            &self.draft.origin.file,
+            Source { options, built_in: None, digests: BTreeMap::new(), ..self.source.clone() },
+        )
     }
 
     /// Whether a variant has tables of its own, besides `set`.
@@ -186,6 +215,8 @@ impl Scenario {
             varied = draw::swarm::draw_swarm(dialect, chaos, warmup_seed, scenario, varied);
         }
         let mut plan = Plan { seed, schedule_seed, ..varied };
+        plan.origin.values = self.draft.origin.values.clone();
+        plan.origin.deployment_files.clone_from(&self.draft.origin.deployment_files);
         self.source.locate_programs(&mut plan);
         draw::draw_core(dialect, &mut plan);
         draw::draw_faults(dialect, chaos, &mut plan);

@@ -60,10 +60,10 @@ pub(crate) trait Help {
         &[]
     }
 
-    /// A commented example scenario with this name.
+    /// An example scenario with this name.
     fn template(&self, name: &str) -> String;
 
-    /// The values of the variant `search` in a new scenario.
+    /// The values of the built-in variant `search`.
     fn search_variant(&self) -> SearchVariant;
 
     /// The broker's parts of the scenario for a user's program.

@@ -1,9 +1,7 @@
 //! Declares the parts of a new scenario that each kind of broker provides.
 
-use std::fmt::Write;
-
-use plan::System;
 use plan::write::text;
+use plan::{Duration, System};
 
 /// Describes a user's service, for which [`ProgramTemplate::render`] writes a scenario.
 #[derive(Clone, Debug, Default)]
@@ -57,15 +55,24 @@ pub(crate) const SERVICE_DIES: &str = "kills the service, which loses any work t
 
 /// The text of a scenario.
 #[derive(Default)]
-pub(crate) struct Lines(pub(crate) String);
+pub(crate) struct Lines {
+    pub(crate) text: String,
+    /// Whether the comments that help to complete the scenario by hand are left out.
+    pub(crate) is_terse: bool,
+}
 
 impl Lines {
     pub(crate) fn add(&mut self, lines: impl AsRef<str>) {
-        self.0.extend([lines.as_ref(), "\n"]);
+        self.text.extend([lines.as_ref(), "\n"]);
     }
 
     pub(crate) fn commented(&mut self, line: impl AsRef<str>, comment: &str) {
-        writeln!(self.0, "{:1$} # {comment}", line.as_ref(), COMMENT_COLUMN - 1).expect("a String accepts any text");
+        let line = line.as_ref();
+        if !self.is_terse {
+            self.add(format!("{line:0$} # {comment}", COMMENT_COLUMN - 1));
+        } else if !line.starts_with('#') {
+            self.add(line);
+        }
     }
 
     pub(crate) fn chaos(&mut self, seconds: u32) {
@@ -104,7 +111,7 @@ impl Lines {
 /// The values of the variant `search` that depend on the kind of broker.
 pub(crate) struct SearchVariant {
     /// The duration of settle. A queue broker's clients may need two minutes for TCP's next retransmission.
-    pub(crate) settle: &'static str,
+    pub(crate) settle: Duration,
     /// The value of `[chaos] max_down`, as TOML.
     pub(crate) max_down: &'static str,
     /// An anomaly that the drawn faults cause in a correct system, and that the variant adds to `expect.allow`.

@@ -1,7 +1,7 @@
 //! Collects the warnings about a plan, each at its place in the file.
 
 use plan::location::{Location, locate};
-use plan::{Diagnostic, Plan, Problem};
+use plan::{Diagnostic, FileLine, Plan, Problem};
 
 use super::dialect::Warning;
 
@@ -29,13 +29,16 @@ impl<'p> Warnings<'p> {
     /// enclosing tables.
     pub(crate) fn add(&mut self, paths: &[String], problem: Problem) {
         let origin = &self.plan.origin;
-        self.diagnostics.push(match paths.iter().find_map(|path| origin.locations.get(path)) {
-            Some(location) => locate(&origin.file, Location::clone(location), problem),
+        let help = problem.help.as_deref();
+        let at_path = |path: &String| match origin.locations.get(path) {
+            Some(location) => Some(locate(&origin.file, Location::clone(location), problem.clone())),
             None => {
-                let message = format!("{}: {}", paths[0], problem.message);
-                Diagnostic::of_file(&origin.file, message, problem.help.as_deref())
+                let FileLine { file, line } = &origin.values.get(path)?.line;
+                Some(Diagnostic::of_line(file, *line, &problem.message, help))
             }
-        });
+        };
+        let at_file = || Diagnostic::of_file(&origin.file, format!("{}: {}", paths[0], problem.message), help);
+        self.diagnostics.push(paths.iter().find_map(at_path).unwrap_or_else(at_file));
     }
 }
 

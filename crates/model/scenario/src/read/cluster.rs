@@ -34,7 +34,8 @@ pub(crate) fn nodes(reader: &mut Reader, table: &Table<'_>, key: &TypedKey<u32>,
 
 /// Reads the fields of `[cluster]`. `brokers` is required unless it has a default.
 pub(crate) fn machines(reader: &mut Reader, table: &mut Table<'_>, default_brokers: Option<u32>) -> Machines {
-    table.entry(machines::SYSTEM); // already read by `system`
+    // These keys have been read.
+    table.list_first(&[machines::FROM.name(), machines::SYSTEM.name()]);
     let mut cluster: Machines = reader.section(table);
     if default_brokers.is_none() {
         table.require_key(machines::BROKERS, &mut reader.report);

@@ -21,6 +21,11 @@ pub(crate) trait Reading: Naming + Drawing {
     /// Reads the cluster and the services, in the order in which they refer to each other.
     fn deployment(&self, reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -> Deployment;
 
+    /// The queues that the document declares outside its `[[queue]]` tables. Errors are left to [`Reading::deployment`].
+    fn further_queues(&self, _document: &Item, _report: &mut Report) -> Vec<String> {
+        Vec::new()
+    }
+
     /// Checks the table of a producer with `keys = 0`.
     fn check_keyless(&self, _table: &Table<'_>, _payload: &Payload) -> Result<(), Problem> {
         Err(Problem::new("`keys` must be at least 1"))

@@ -55,6 +55,44 @@ impl Item {
         self.entries()?.iter().find(|entry| entry.key == key).map(|entry| &entry.item)
     }
 
+    /// As [`Item::get`], for a change.
+    pub(crate) fn get_mut(&mut self, key: &str) -> Option<&mut Item> {
+        let Node::Table(entries) = &mut self.node else { return None };
+        entries.iter_mut().find(|entry| entry.key == key).map(|entry| &mut entry.item)
+    }
+
+    /// The list under `key`, if there is one.
+    pub(crate) fn list_mut(&mut self, key: &str) -> Option<&mut Vec<Item>> {
+        match &mut self.get_mut(key)?.node {
+            Node::Array(items) => Some(items),
+            _ => None,
+        }
+    }
+
+    /// Sets a key of a table. A new value has the span of the one that it replaces, or else that of the table.
+    pub(crate) fn set(&mut self, key: &str, node: Node) {
+        if let Some(item) = self.get_mut(key) {
+            item.node = node;
+        } else if let Node::Table(entries) = &mut self.node {
+            entries.push(Entry { key: key.to_owned(), span: self.span, item: Item { span: self.span, node } });
+        }
+    }
+
+    /// Removes a key of a table, and returns its value.
+    pub(crate) fn remove(&mut self, key: &str) -> Option<Item> {
+        let Node::Table(entries) = &mut self.node else { return None };
+        let index = entries.iter().position(|entry| entry.key == key)?;
+        Some(entries.remove(index).item)
+    }
+
+    /// The value of a whole number.
+    pub(crate) fn integer(&self) -> Option<i64> {
+        match self.node {
+            Node::Integer(number) => Some(number),
+            _ => None,
+        }
+    }
+
     /// The value of a string.
     pub(crate) fn text(&self) -> Option<&str> {
         match &self.node {

@@ -32,7 +32,7 @@ const ARRAY_TABLES: &[&str] = &[
 ];
 
 /// The mutually exclusive keys of `[cluster]` for the metadata nodes.
-const METADATA_NODE_KEYS: [&str; 2] = ["zookeepers", "controllers"];
+pub(crate) const METADATA_NODE_KEYS: [&str; 2] = ["zookeepers", "controllers"];
 
 /// The maximum number of segments in a path, which bounds the recursion.
 const MAX_DEPTH: usize = 32;
@@ -157,7 +157,7 @@ fn find_element<'p>(items: &[Item], array: &str, path: &'p str) -> Result<(usize
 }
 
 /// The name of each array element: `name`, `id`, a fault's default id, or else its index.
-fn names(items: &[Item]) -> Vec<String> {
+pub(crate) fn names(items: &[Item]) -> Vec<String> {
     let ids = default_ids(items);
     let explicit_name = |item: &Item| {
         let value_of = |key: &str| match item.get(key).map(|item| &item.node) {

@@ -5,16 +5,21 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use plan::{Problem, limits};
+use plan::{Diagnostic, Problem, limits};
 
-use crate::options::Folder;
+use super::imported::Imported;
+use crate::options::{DeploymentFiles, Folder, Options, ReadDeployment};
 
 /// The source of a scenario's files. Each is read once, so that all seeds and variants have the same content.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Files {
     folder: Option<Folder>,
     texts: Arc<Mutex<BTreeMap<String, Result<String, String>>>>,
+    read_deployment: Option<ReadDeployment>,
+    deployments: Arc<Mutex<BTreeMap<DeploymentFiles, DeploymentResult>>>,
 }
+
+type DeploymentResult = Result<Arc<Imported>, Diagnostic>;
 
 impl PartialEq for Files {
     fn eq(&self, _: &Files) -> bool {
@@ -23,8 +28,23 @@ impl PartialEq for Files {
 }
 
 impl Files {
-    pub(crate) fn new(folder: Option<Folder>) -> Files {
-        Files { folder, texts: Arc::default() }
+    pub(crate) fn new(options: &Options) -> Files {
+        Files { folder: options.folder.clone(), read_deployment: options.read_deployment, ..Files::default() }
+    }
+
+    /// The tables that these files describe.
+    pub(crate) fn deployment(&self, files: &DeploymentFiles) -> DeploymentResult {
+        let Some((folder, read)) = self.folder.as_ref().zip(self.read_deployment) else {
+            let help = "`odradek plan SCENARIO --toml` prints the scenario with all that the files give";
+            return Err(Diagnostic::of_file(
+                "",
+                "cannot read `from`: this scenario was given without files",
+                Some(help),
+            ));
+        };
+        let mut deployments = self.deployments.lock().unwrap_or_else(PoisonError::into_inner);
+        let import = || read(&folder.path, files).map(|deployment| Arc::new(Imported::new(deployment)));
+        deployments.entry(files.clone()).or_insert_with(import).clone()
     }
 
     /// The content of the file with this name.

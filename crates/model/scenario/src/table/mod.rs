@@ -2,6 +2,7 @@
 
 mod fields;
 pub(crate) mod files;
+pub(crate) mod imported;
 pub(crate) mod key;
 pub(crate) mod report;
 mod unknown;

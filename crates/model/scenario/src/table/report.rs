@@ -5,9 +5,10 @@ use std::sync::Arc;
 use plan::limits::REPORTED_ERRORS;
 use plan::location::{Location, SourceText, locate};
 use plan::secrets::hide_secrets;
-use plan::{Diagnostic, Encoders, Problem, ScenarioError, System};
+use plan::{Diagnostic, Encoders, FileLine, Problem, ScenarioError, System};
 
 use super::files::Files;
+use super::imported::Imported;
 use crate::help::dialect::Help;
 use crate::syntax::document::ErrorSink;
 use crate::syntax::span::Span;
@@ -32,6 +33,8 @@ pub(crate) struct Report {
     pub(crate) files: Files,
     /// See [`Options::encoders`](crate::Options::encoders).
     pub(crate) encoders: Option<&'static dyn Encoders>,
+    /// The tables that `cluster.from` has given, and the span of that key's value.
+    pub(crate) imported: Option<(Arc<Imported>, Span)>,
     file: String,
     text: Arc<SourceText>,
     flags: Vec<String>,
@@ -49,6 +52,7 @@ impl Report {
             variant: None,
             files: files.clone(),
             encoders: None,
+            imported: None,
             file: file.into(),
             text: SourceText::new(text),
             flags,
@@ -64,10 +68,25 @@ impl Report {
         if let Some(variant) = &self.variant {
             problem.message = format!("{} (variant `{variant}`)", problem.message);
         }
-        let diagnostic = match self.location(span) {
-            Some(location) => locate(&self.file, location, problem),
-            None => Diagnostic::of_file(&self.flags[span.source - 1], problem.message, problem.help.as_deref()),
-        };
+        self.add(span, self.diagnostic(span, problem));
+    }
+
+    fn diagnostic(&self, span: Span, problem: Problem) -> Diagnostic {
+        if let Some(location) = self.location(span) {
+            return locate(&self.file, location, problem);
+        }
+        match (span.source, &self.imported) {
+            (Span::DEPLOYMENT, Some((imported, from))) => match imported.line_of(span) {
+                Some(at) => Diagnostic::of_line(&at.file, at.line, problem.message, problem.help.as_deref()),
+                None => self.diagnostic(*from, problem),
+            },
+            (Span::BUILT_IN, _) => Diagnostic::of_file("--variant search", problem.message, problem.help.as_deref()),
+            (flag, _) => Diagnostic::of_file(&self.flags[flag - 1], problem.message, problem.help.as_deref()),
+        }
+    }
+
+    /// Records an error that has its location already. `span` decides its place among the others.
+    pub(crate) fn add(&mut self, span: Span, diagnostic: Diagnostic) {
         if self.errors.iter().any(|(_, known)| *known == diagnostic) {
             return;
         }
@@ -100,7 +119,15 @@ impl Report {
         ScenarioError { diagnostics: self.errors.into_iter().map(|(_, diagnostic)| diagnostic).collect() }
     }
 
-    /// The location of a span in the file; `None` for a flag.
+    /// The line of a span, in the file or in those of the deployment.
+    pub(crate) fn line_of(&self, span: Span) -> Option<FileLine> {
+        match &self.imported {
+            Some((imported, _)) if span.source == Span::DEPLOYMENT => imported.line_of(span).cloned(),
+            _ => Some(FileLine { file: self.file.as_str().into(), line: self.location(span)?.line() }),
+        }
+    }
+
+    /// The location of a span in the file; `None` for any other source.
     pub(crate) fn location(&self, span: Span) -> Option<Location> {
         (span.source == 0).then(|| Location { source: self.text.clone(), bytes: span.start..span.end })
     }

@@ -27,10 +27,12 @@ impl ProgramTemplate {
         self.render_with(Some((port, path)), false)
     }
 
-    /// Like [`ProgramTemplate::render`], without flows. `address` is the port and the path for requests. With `has_sample`, the
+    /// Like [`ProgramTemplate::render`], without flows and hints. `address` is the port and the path for requests. With `has_sample`, the
     /// caller of this function adds the input.
     pub fn render_for_learning(&self, address: Option<(u16, &str)>, has_sample: bool) -> String {
-        self.render_parts(address, false, !has_sample).0 + "\n[expect]\n"
+        let mut out = Lines { is_terse: true, ..Lines::default() };
+        self.render_parts(address, false, !has_sample, &mut out);
+        out.text + "\n[expect]\n"
     }
 
     /// Adds the options with which Java or Node.js uses less CPU time. `None` for any other command.
@@ -39,22 +41,21 @@ impl ProgramTemplate {
     }
 
     fn render_with(&self, address: Option<(u16, &str)>, is_ordered: bool) -> String {
-        let mut out = self.render_parts(address, is_ordered, true);
+        let mut out = Lines::default();
+        self.render_parts(address, is_ordered, true, &mut out);
         self.flows(address.is_some(), is_ordered, &mut out);
-        out.0
+        out.text
     }
 
-    fn render_parts(&self, address: Option<(u16, &str)>, is_ordered: bool, has_inputs: bool) -> Lines {
-        let mut out = Lines::default();
-        self.head(&mut out);
-        (self.parts().destinations)(self, &mut out);
+    fn render_parts(&self, address: Option<(u16, &str)>, is_ordered: bool, has_inputs: bool, out: &mut Lines) {
+        self.head(out);
+        (self.parts().destinations)(self, out);
         if has_inputs {
-            self.inputs(is_ordered, &mut out);
-            address.iter().for_each(|(_, path)| self.caller(path, &mut out));
+            self.inputs(is_ordered, out);
+            address.iter().for_each(|(_, path)| self.caller(path, out));
         }
-        self.service(address.map(|(port, _)| port), &mut out);
-        self.faults(&mut out);
-        out
+        self.service(address.map(|(port, _)| port), out);
+        self.faults(out);
     }
 
     fn parts(&self) -> &'static TemplateParts {
@@ -87,10 +88,7 @@ impl ProgramTemplate {
 
     fn head(&self, out: &mut Lines) {
         let (name, item) = (&self.name, self.item());
-        out.add(format!("# Runs {name}, unmodified, against a simulated {} cluster.", self.system.title()));
-        out.add("# Crash it at every step:  odradek sweep THIS-FILE --crash-points");
-        out.add("# Run the faults below:    odradek run THIS-FILE\n# Try many seeds:          odradek sweep THIS-FILE --seeds 50");
-        out.add("# Look up a key:           odradek explain WORD       (program, flows, stub, faults, ...)\n");
+        out.add("# `odradek sweep THIS-FILE --crash-points` crashes it at every step. `odradek explain WORD` explains a key.");
         out.add(format!("schema = 1\nname   = {}", text(name)));
         out.add(format!("intent = \"{name} loses no {item}, even if it is killed while its output has to wait.\"\n"));
         out.add(self.parts().cluster);
@@ -136,7 +134,9 @@ impl ProgramTemplate {
         out.commented(format!("dir     = {}", text(&self.dir)), "the service's folder, relative to this file");
         let comment = format!("localhost:{} works too", self.system.client_port());
         out.commented(format!("env     = {{ {} }}", self.parts().variable), &comment);
-        (self.parts().optional_keys)(self, out);
+        if !out.is_terse {
+            (self.parts().optional_keys)(self, out);
+        }
         if self.reads.is_empty() && port.is_none() || self.output().is_none() {
             out.commented(
                 "# facts = { done = 'done (\\S+)' }",
@@ -151,8 +151,6 @@ impl ProgramTemplate {
         out.add("\n[phases]\nwarmup = \"15s\"");
         out.commented("# warmups = 4", "speeds up a sweep, by starting the service only four times");
         (self.parts().phases_and_faults)(self, out);
-        out.add("");
-        out.commented("# [chaos]", "uncomment this line to add random faults, which differ with each seed");
     }
 
     fn flows(&self, has_caller: bool, is_ordered: bool, out: &mut Lines) {

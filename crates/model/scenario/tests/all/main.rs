@@ -17,6 +17,7 @@ mod input;
 mod libraries;
 mod no_cluster;
 mod original;
+mod patterns;
 mod programs;
 mod properties;
 mod rabbitmq;

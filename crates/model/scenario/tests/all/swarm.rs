@@ -172,14 +172,14 @@ fn an_unknown_family_and_a_cluster_without_nodes_or_topology_are_errors() {
 
 #[test]
 #[ignore = "slow"]
-fn the_search_variant_of_every_new_scenario_draws_valid_plans_and_the_default_draws_nothing() {
+fn the_search_variant_of_every_new_scenario_draws_valid_plans_and_written_changes_nothing() {
     for &system in System::ALL {
         let (reads, writes) = (vec!["in".into()], vec!["out".into()]);
         let program =
             ProgramTemplate { system, name: "s".into(), command: vec!["s".into()], dir: ".".into(), reads, writes };
-        for written in [odradek_scenario::template(system, "s"), program.render()] {
-            let text = written.clone() + &odradek_scenario::search_variant(system, false);
-            assert_eq!(resolve_seeds(&text, &[], 1), resolve_seeds(&written, &[], 1));
+        for text in [odradek_scenario::template(system, "s"), program.render()] {
+            let written = parse(&text, &[], Some("written")).unwrap();
+            assert_eq!(written.resolve(0, None).unwrap(), resolve_seeds(&text, &[], 1)[0]);
             let search = parse(&text, &[], Some("search")).unwrap();
             for plan in (0..5).map(|seed| search.resolve(seed, None).unwrap()) {
                 assert!(plan.faults.iter().all(|fault| fault.optional));
@@ -192,15 +192,33 @@ fn the_search_variant_of_every_new_scenario_draws_valid_plans_and_the_default_dr
 #[test]
 fn the_search_variant_keeps_the_allowances_of_its_scenario() {
     for &system in System::ALL {
-        let template = odradek_scenario::template(system, "s");
-        let mut lines: Vec<&str> = template.lines().filter(|line| !line.starts_with("always")).collect();
-        lines.insert(lines.iter().position(|line| line.starts_with("[expect]")).unwrap() + 1, "allow = ['redelivery']");
-        let search =
-            parse(&(lines.join("\n") + &odradek_scenario::search_variant(system, false)), &[], Some("search")).unwrap();
+        let text = odradek_scenario::template(system, "s") + "allow = ['redelivery']";
+        let search = parse(&text, &[], Some("search")).unwrap();
         let allow = search.resolve(1, None).unwrap().expect.allow;
         assert!(allow.contains(&"redelivery".to_owned()), "{allow:?}");
         assert_eq!(allow.contains(&"duplicate/forgotten".to_owned()), system == System::Kafka);
     }
+}
+
+#[test]
+fn a_files_own_search_wins_and_only_a_scenario_without_chaos_or_variants_is_searched_in_sweeps() {
+    let plain = odradek_scenario::template(System::Kafka, "s");
+    let own = format!("{plain}[[variant]]\nname = 'search'\nset.phases.settle = '40s'");
+    let search = parse(&own, &[], Some("search")).unwrap();
+    assert!(search.chaos.is_none() && search.resolve(1, None).unwrap().faults.len() == 3);
+    let is_searched = |text: &str| parse(text, &[], None).unwrap().is_searched_in_sweeps();
+    assert!(is_searched(&plain));
+    for other in [own, format!("{plain}[chaos]"), format!("{plain}violation = ['lost-write']")] {
+        assert!(!is_searched(&other), "{other}");
+    }
+}
+
+#[test]
+fn the_built_in_search_drops_the_conditions_of_the_written_faults_and_yields_to_the_command_line() {
+    let text = odradek_scenario::template(System::Kafka, "s") + "never = ['done(cut) and blocked(orders) > 9s']";
+    let plan = parse(&text, &["phases.settle=77s"], Some("search")).unwrap().resolve(1, None).unwrap();
+    assert!(plan.expect.never.is_empty() && plan.faults.iter().all(|fault| fault.id != "cut"));
+    assert_eq!(plan.phases.settle.millis(), 77_000);
 }
 
 #[test]

@@ -5,7 +5,6 @@ mod plan;
 pub mod report;
 pub mod serve;
 mod state;
-pub mod topics;
 
 use ::plan::Plan;
 use ::state::ClusterState;

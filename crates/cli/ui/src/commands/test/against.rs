@@ -15,6 +15,7 @@ use serde::Serialize;
 
 use super::base::Base;
 use super::case::job;
+use super::changed_lines::{self, ChangedLine};
 use super::crash_points::{self, Tables};
 use super::read_files::ReadFiles;
 use super::shared_code::Sides;
@@ -47,6 +48,8 @@ pub struct TestReview {
     pub not_compared: bool,
     /// The reasons why the comparison is missing or limited.
     pub notes: Vec<String>,
+    /// The lines of the files of `cluster.from` that give other values than in the base.
+    pub changed_lines: Vec<ChangedLine>,
     /// The lanes of the two kept runs on one time axis.
     pub lanes: Vec<String>,
     /// The command that opens those runs in the app.
@@ -65,6 +68,7 @@ impl TestReview {
             review,
             not_compared: false,
             notes: Vec::from_iter(note),
+            changed_lines: Vec::new(),
             lanes,
             view,
             file,
@@ -195,8 +199,9 @@ impl Reviewer<'_> {
         }
         let read = [0, 1].map(|index| ReadFiles::of(&sides[index].plan, &first[index]));
         let both = Sides { base: self.base, plans: [&sides[0].plan, &sides[1].plan], read: read.each_ref() };
+        let shared_file = || changed_lines::find_shared_file(self.base, cases.map(|case| &case.plan.origin));
         // The sides may differ in more than the change that they share, and that part is compared.
-        let mut test = match both.find_shared_change() {
+        let mut test = match both.find_shared_change().or_else(shared_file) {
             Some(reason) => TestReview::not_compared(new, &reason),
             None => {
                 let notes = both.notes();
@@ -230,6 +235,8 @@ impl Reviewer<'_> {
             }
         }
         test.review = Review::of(&sides[0], &sides[1]).with(rows);
+        test.changed_lines = changed_lines::find(self.base, cases.map(|case| &case.plan.origin));
+        test.notes.extend(changed_lines::describe(&test.changed_lines));
         if test.not_compared {
             test.review.withdraw_improvements();
         }

@@ -3,6 +3,7 @@
 mod against;
 mod base;
 mod case;
+mod changed_lines;
 mod crash_points;
 mod git;
 mod read_files;
@@ -56,6 +57,7 @@ pub fn test(arguments: &Test) -> Result<Status, CliError> {
     if !arguments.json {
         show_failures(&mut tests, arguments.review)?;
         base.iter().try_for_each(|base| terminal::print_reviews(&reviews, &base.label))?;
+        changed_lines::annotate(&reviews, arguments.fail_if_worse)?;
     }
     let mut summary = Summary::of(&tests, orphans, wall_seconds);
     summary.add_reviews(&tests, &reviews, arguments);

@@ -9,7 +9,7 @@ pub use self::settings::{Imported, settings};
 pub use self::settings_file::SettingsFile;
 use runner::error::CliError;
 
-pub fn kafka_cluster(deployment: &Deployment) -> Result<&kafka::Cluster, CliError> {
+fn kafka_cluster(deployment: &Deployment) -> Result<&kafka::Cluster, CliError> {
     match &deployment.cluster {
         Cluster::Kafka(cluster) => Ok(cluster),
         Cluster::RabbitMq(_) => Err(error(deployment, "this describes RabbitMQ, and only Kafka's files are read here")),
@@ -18,12 +18,12 @@ pub fn kafka_cluster(deployment: &Deployment) -> Result<&kafka::Cluster, CliErro
 }
 
 /// An error about the files as a whole.
-pub fn error(deployment: &Deployment, text: &str) -> CliError {
+fn error(deployment: &Deployment, text: &str) -> CliError {
     let file = deployment.files.first().map_or("", |file| &file.path);
     CliError::refusal(format!("{file}: {text}"))
 }
 
 /// The lines that have no effect or are not applied.
-pub fn remarks(deployment: &Deployment) -> impl Iterator<Item = &Message> {
+fn remarks(deployment: &Deployment) -> impl Iterator<Item = &Message> {
     deployment.ineffective.iter().chain(&deployment.warnings)
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use deployment::kafka::{Cluster, Role};
+use deployment::kafka::{Cluster, OF_CONTROLLERS, Role};
 use plan::{Config, OFFSETS_TOPIC, Scope, TRANSACTIONS_TOPIC, Value};
 
 use super::Setup;
@@ -17,8 +17,6 @@ use crate::kafka::effective::{ELR, MIN_ISR, has_zookeeper};
 use crate::{Error, Failure};
 
 const VERSION: &str = "inter.broker.protocol.version";
-/// Prefixes of the settings that a dedicated controller reads.
-const OF_CONTROLLERS: [&str; 4] = ["controller.quorum.", "broker.session.", "metadata.", "unclean."];
 
 /// An internal topic, with the prefix of its settings.
 type Internal = (&'static str, &'static str);

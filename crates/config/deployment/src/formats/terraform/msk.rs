@@ -103,7 +103,9 @@ impl Declaration {
         }
         // Tiered storage and Express brokers keep most records elsewhere.
         let volume_bytes = if is_tiered || is_express { None } else { self.volume_bytes(block, at) };
-        let rack = |index: u32, zones: &Sourced<u32>| zones.clone().map(|zones| format!("zone-{}", index % zones + 1));
+        let rack = |index: u32, zones: &Sourced<u32>| {
+            zones.clone().map(|zones| crate::formats::zones::name((index % zones) as usize))
+        };
         let broker = |index| Node {
             name: format!("b-{}", index + 1),
             origin: brokers.origin.clone(),

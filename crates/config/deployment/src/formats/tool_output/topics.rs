@@ -1,6 +1,6 @@
 //! Reads the output of `kafka-topics --describe`.
 
-use scenario::{DescribedCluster, DescribedTopic};
+use scenario::{DescribedTopic, described_topics};
 
 use super::{alter_command, topic_selector};
 use crate::kafka::PartTopic;
@@ -18,7 +18,7 @@ pub(super) fn is_description(text: &str) -> bool {
 /// Reads `text`, whose lines are those of `input`.
 pub(super) fn read(input: &Input, text: &str, warnings: &mut Vec<Message>) -> Result<Vec<PartTopic>, Message> {
     let mut remarks = Vec::new();
-    let described = DescribedCluster::topics(text, &mut remarks).map_err(|(line, problem)| Message {
+    let described = described_topics(text, &mut remarks).map_err(|(line, problem)| Message {
         help: problem.help,
         ..Message::new(input.at(line.unwrap_or(1)), problem.message)
     })?;

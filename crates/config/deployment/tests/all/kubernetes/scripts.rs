@@ -59,7 +59,7 @@ fn a_setting_that_only_the_running_pod_knows_is_an_error() {
 #[test]
 fn a_computed_rack_gives_assumed_zones() {
     let racks = nodes(&scripted(&format!("export KAFKA_BROKER_RACK=$(cat /zone)\n{RUN}")));
-    assert_eq!(racks[1].rack.as_ref().map(|rack| rack.value.as_str()), Some("zone-2"));
+    assert_eq!(racks[1].rack.as_ref().map(|rack| rack.value.as_str()), Some("b"));
 }
 
 #[test]

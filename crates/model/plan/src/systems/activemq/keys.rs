@@ -72,7 +72,7 @@ const PRODUCER: Table = Table {
     ],
     includes: &[&PROGRAM, &CONTAINER],
     rewordings: &[shared::PRODUCER_WORDS, &[
-        producer::workload::RATE.reworded(r#""20/s""#, "The rate at which each node sends messages."),
+        producer::workload::RATE.reworded(r#""20/s""#, "The rate at which each node sends messages, or bytes of their bodies, as in \"2MB/s\"."),
         publisher::keys::PROPERTIES.reworded(r#"{ type = "OrderPlaced" }"#, "Templates of the properties `content_type`, `content_encoding`, `type` (`JMSType`), `reply_to` and `correlation_id`."),
         publisher::keys::PERSISTENT.reworded("false", r#"Whether the broker writes each message to the store; default: true. The "jms" client sends other messages without waiting for an answer."#),
         publisher::keys::RESENDS.reworded("false", r#"Whether the service sends a message again that was rejected, or unanswered when its connection ended; default: true. The "jms" client repeats an unanswered persistent message in any case."#),

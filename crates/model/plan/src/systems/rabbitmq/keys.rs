@@ -87,7 +87,7 @@ const PRODUCER: Table = Table {
     ],
     includes: &[&PROGRAM, &CONTAINER],
     rewordings: &[shared::PRODUCER_WORDS, &[
-        producer::workload::RATE.reworded(r#""20/s""#, "The rate at which each node publishes messages."),
+        producer::workload::RATE.reworded(r#""20/s""#, "The rate at which each node publishes messages, or bytes of their bodies, as in \"2MB/s\"."),
     ]],
 };
 

@@ -3,6 +3,7 @@
 mod crash_points;
 mod flows;
 mod matching;
+pub(super) mod patterns;
 pub(crate) mod programs;
 mod schemas;
 
@@ -74,7 +75,7 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -
         }
     }
     for (index, never) in table.given_elements(keys::NEVER, &expect.never).iter().enumerate() {
-        reader.names.check_condition(&never.value, never.span, &mut reader.report);
+        patterns::check(reader, &never.value, never.span);
         reader.record_location(format!("expect.never.{index}"), never.span);
     }
     check_slugs(reader, &table.given_elements(keys::SOMETIMES, &expect.sometimes), "mark", &|slug| {
@@ -215,7 +216,7 @@ impl ReadKey for Vec<Eventually> {
 fn eventually(reader: &mut Reader, mut table: Table<'_>) -> Eventually {
     let entry: Eventually = reader.section(&mut table);
     if table.gives(eventually::THAT) {
-        reader.names.check_condition(&entry.that, table.value_span(eventually::THAT), &mut reader.report);
+        patterns::check(reader, &entry.that, table.value_span(eventually::THAT));
     }
     let settle = reader.plan.phases.settle;
     if entry.within > settle {

@@ -165,7 +165,7 @@ impl Help for ActiveMqDialect {
     }
 
     fn search_variant(&self) -> SearchVariant {
-        SearchVariant { settle: "300s", max_down: "{ brokers = 1 }", allow: None }
+        SearchVariant { settle: plan::Duration::from_secs(300), max_down: "{ brokers = 1 }", allow: None }
     }
 
     fn program_template(&self) -> &'static TemplateParts {

@@ -198,7 +198,7 @@ impl Help for KafkaDialect {
 
     fn search_variant(&self) -> SearchVariant {
         SearchVariant {
-            settle: "120s",
+            settle: plan::Duration::from_secs(120),
             max_down: "{ brokers = 1, controllers = 1 }",
             allow: Some("duplicate/forgotten"),
         }

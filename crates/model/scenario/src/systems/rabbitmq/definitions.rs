@@ -9,9 +9,12 @@ use plan::{Consumer, ExchangeType, Machines, Problem, QueueType, Queueing, Size,
 use rabbitmq_definitions::{Definitions, Kind, Version, VirtualHostEntry, table_to_json};
 
 use super::{arguments, policies};
+use crate::read::input::content::content;
 use crate::read::reader::Reader;
+use crate::syntax::document::Item;
 use crate::syntax::span::Span;
 use crate::table::Table;
+use crate::table::report::Report;
 use crate::table::values::Spanned;
 
 /// The definitions before their references are checked.
@@ -33,7 +36,7 @@ pub(super) fn read(reader: &mut Reader, cluster: &mut Table<'_>, version: Versio
         reader.record_location("cluster.definitions", entry.span);
         let name = entry.item.text().or_else(|| entry.item.get("file")?.text());
         source.file = name.map_or(source.file, str::to_owned);
-        let text = crate::read::input::content::content(&entry.item, "definitions", &mut reader.report, |_, _| {});
+        let text = content(&entry.item, "definitions", &mut reader.report, |_, _| {});
         let parsed = text.map(|text| Definitions::parse(&text, None, version).map_err(|it| source.problem(&it)));
         match parsed.and_then(|parsed| reader.report.check(span, parsed)) {
             Some(definitions) => source.definitions = definitions,
@@ -50,6 +53,16 @@ pub(super) fn read(reader: &mut Reader, cluster: &mut Table<'_>, version: Versio
         }
     }
     source
+}
+
+/// The queues of `definitions`, as the scenario names them.
+pub(super) fn queue_names(document: &Item, report: &mut Report) -> Option<Vec<String>> {
+    let cluster = document.get("cluster")?;
+    let text = content(cluster.get(rabbitmq::DEFINITIONS.name())?, "definitions", report, |_, _| {})?;
+    let parse = |version| Definitions::parse(&text, None, version).ok();
+    let definitions = parse(Version::V4_2).or_else(|| parse(Version::V3_10))?;
+    let default_vhost = cluster.get("config").and_then(|config| config.get("default_vhost")?.text()).unwrap_or("/");
+    Some(definitions.queues.iter().map(|queue| qualified_name(default_vhost, &queue.vhost, &queue.name)).collect())
 }
 
 impl Source {

@@ -21,10 +21,11 @@ use crate::names::dialect::Naming;
 use crate::names::{Names, UnknownNode};
 use crate::read::dialect::{Deployment, Reading};
 use crate::read::reader::Reader;
-use crate::syntax::document::Entry;
+use crate::syntax::document::{Entry, Item};
 use crate::systems::queue::read::check_senders;
 use crate::systems::queue::warnings::UNREACHED;
 use crate::table::Table;
+use crate::table::report::Report;
 use crate::{QUEUE_ARGUMENTS, QueueArgument};
 
 pub(crate) struct RabbitMqDialect;
@@ -53,6 +54,10 @@ impl Naming for RabbitMqDialect {
 }
 
 impl Reading for RabbitMqDialect {
+    fn further_queues(&self, document: &Item, report: &mut Report) -> Vec<String> {
+        super::definitions::queue_names(document, report).unwrap_or_default()
+    }
+
     fn deployment(&self, reader: &mut Reader, root: &mut Table<'_>, _: bool) -> Deployment {
         read::deployment(reader, root)
     }
@@ -153,7 +158,7 @@ impl Help for RabbitMqDialect {
     }
 
     fn search_variant(&self) -> SearchVariant {
-        SearchVariant { settle: "200s", max_down: "{ brokers = 1 }", allow: None }
+        SearchVariant { settle: plan::Duration::from_secs(200), max_down: "{ brokers = 1 }", allow: None }
     }
 
     fn program_template(&self) -> &'static TemplateParts {

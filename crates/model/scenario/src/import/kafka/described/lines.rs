@@ -216,11 +216,11 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_text_gives_a_scenario_or_an_error(
+        fn any_text_gives_topics_with_partitions_or_an_error(
             text in "((Topic: [aİ]|Partition:|PartitionCount:|ReplicationFactor:|Replicas:|Adding|Configs:|Configuration|Partition \\| Replicas|[0-3,|=]{1,3})[ \n]){0,24}"
         ) {
-            if let Ok(scenario) = crate::scenario_of("a", &text) {
-                prop_assert!(crate::Scenario::parse("a", &scenario, &Default::default()).is_ok(), "{scenario}");
+            if let Ok(topics) = crate::described_topics(&text, &mut Vec::new()) {
+                prop_assert!(!topics.is_empty() && topics.values().all(|it| it.partitions > 0), "{topics:?}");
             }
         }
     }

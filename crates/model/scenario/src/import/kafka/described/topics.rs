@@ -43,7 +43,7 @@ pub struct Remark {
 }
 
 /// The error for a description without topics.
-pub(super) fn no_topics() -> Problem {
+fn no_topics() -> Problem {
     Problem::with_help(
         "no topics found",
         "expected the output of `kafka-topics --describe --bootstrap-server HOST:9092`",
@@ -53,8 +53,8 @@ pub(super) fn no_topics() -> Problem {
 /// Returns the topics by name. Adds warnings about missing or ignored parts of the description.
 ///
 /// # Errors
-/// If there is no topic, a field cannot be parsed, or a topic has a setting that Kafka would reject.
-pub(super) fn read(
+/// If there is no topic, a field cannot be parsed, or a topic has a setting that Kafka would reject. Includes the line, from 1.
+pub fn described_topics(
     described: &str,
     remarks: &mut Vec<Remark>,
 ) -> Result<BTreeMap<String, DescribedTopic>, (Option<usize>, Problem)> {

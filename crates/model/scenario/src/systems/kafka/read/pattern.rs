@@ -2,19 +2,11 @@
 
 use plan::tables::kafka::topic::is_internal;
 
+use crate::names::pattern::has_parts;
+
 /// Whether `topic` matches `pattern`. Internal topics never match (`exclude.internal.topics`).
 pub fn matches(pattern: &str, topic: &str) -> bool {
-    if is_internal(topic) {
-        return false;
-    }
-    let parts: Vec<&str> = pattern.split(".*").collect();
-    let [first, middle @ .., last] = parts.as_slice() else { return pattern == topic };
-    let Some(mut rest) = topic.strip_prefix(first).and_then(|rest| rest.strip_suffix(last)) else { return false };
-    for part in middle {
-        let Some(found) = rest.find(part) else { return false };
-        rest = &rest[found + part.len()..];
-    }
-    true
+    !is_internal(topic) && has_parts(topic, &Vec::from_iter(pattern.split(".*")))
 }
 
 #[cfg(test)]
