@@ -208,7 +208,7 @@ fn a_review_reads_the_files_of_the_base_and_a_harmful_change_fails_at_its_line()
     let output = test.env("GITHUB_ACTIONS", "true").output().unwrap();
     assert_eq!(output.status.code(), Some(1), "{}", printed(&output));
     let changed = "changed: deploy/kafka.yaml:10 (cluster.config.min.insync.replicas)";
-    let fix = "min.insync.replicas = 1 for the cluster (deploy/kafka.yaml:10)";
+    let fix = "min.insync.replicas = 2 for the cluster (deploy/kafka.yaml:10)";
     assert_contains(
         &printed(&output),
         &["1 worse", changed, fix, "\n::error file=deploy/kafka.yaml,line=10,title=s::"],

@@ -258,7 +258,7 @@ fn the_report_of_a_sweep_keeps_the_replay_in_the_page_of_its_run() {
     let viewer =
         serde_json::json!({ "version": version, "script": "start()", "script_hash": "HASH", "module": "AAAA" });
     folder.write("viewer.json", viewer.to_string());
-    assert_exit(&folder.0, &["sweep", "tiny.toml", "--seeds", "1", "--out", "s"], 1);
+    assert_exit(&folder.0, &["sweep", "tiny.toml", "--variant", "written", "--seeds", "1", "--out", "s"], 1);
     for page in ["s/tiny/0", "s"] {
         assert!(
             command(&folder.0, &["report", page])

@@ -93,7 +93,8 @@ fn a_run_its_folder_and_every_output_of_a_sweep_have_the_same_explanation() {
     assert_status(&folder, "report runs/s/1 --out page.html", 0);
     assert_contains(&folder.read("page.html"), &parts);
     assert_contains(&folder.read("page.html"), &["lost-write</code>: failed", "always default</code>: failed"]);
-    let mut sweep = command(&folder.0, &["sweep", "s.toml", "--seeds", "1..2", "--junit", "junit.xml"]);
+    let mut sweep =
+        command(&folder.0, &["sweep", "s.toml", "--variant", "written", "--seeds", "1..2", "--junit", "junit.xml"]);
     let screen = printed(&sweep.env("GITHUB_STEP_SUMMARY", "summary.md").output().unwrap());
     for text in [screen, folder.read("junit.xml"), folder.read("summary.md")] {
         assert_contains(&text.split_whitespace().collect::<Vec<_>>().join(" "), &parts);

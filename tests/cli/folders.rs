@@ -33,7 +33,7 @@ fn a_broken_file_in_a_folder_is_reported_with_its_line_and_the_others_run() {
         ("run scenarios --trace none", "1 of 2 files passed"),
         ("plan scenarios", "1 of 2 files are valid"),
         ("check scenarios --seeds 1", "1 of 2 files are deterministic"),
-        ("sweep scenarios --seeds 1..2", "1 passed"),
+        ("sweep scenarios --variant written --seeds 1..2", "1 passed"),
     ] {
         let text = assert_status(&folder, arguments, 2);
         assert!(text.contains("scenarios/a.toml:2") && text.contains(result), "{arguments}: {text}");
@@ -50,7 +50,7 @@ fn a_broken_file_in_a_folder_is_reported_with_its_line_and_the_others_run() {
 fn the_command_that_a_sweep_prints_saves_a_plan_that_fails_until_its_setting_is_fixed() {
     let taken = "regressions/orders-lost-write.toml";
     let folder = project("save", &[("orders.toml", ORDERS), (taken, "# mine")]);
-    assert_status(&folder, "sweep scenarios/orders.toml --seeds 1..2", 1);
+    assert_status(&folder, "sweep scenarios/orders.toml --variant written --seeds 1..2", 1);
     let merged = assert_status(&folder, "merge runs/sweep --verbose", 1);
     fs::remove_dir_all(folder.0.join("runs")).unwrap();
     let save = merged.lines().find_map(|line| line.split_once(" shrink ")).unwrap().1;
@@ -65,7 +65,10 @@ fn the_command_that_a_sweep_prints_saves_a_plan_that_fails_until_its_setting_is_
     assert_status(&folder, &format!("test {file} --accept"), 1);
     folder.write(file, saved.replace(r#"acks = "1""#, r#"acks = "all""#));
     assert_status(&folder, &format!("test {file} --accept"), 0);
-    assert!(assert_status(&folder, "sweep scenarios/regressions --seeds 1", 2).contains("a sweep skips them: 1"));
+    assert!(
+        assert_status(&folder, "sweep scenarios/regressions --variant written --seeds 1", 2)
+            .contains("a sweep skips them: 1")
+    );
 }
 
 #[test]
@@ -84,14 +87,14 @@ fn the_list_begins_with_the_users_scenarios_and_has_internal_plans_only_on_reque
 fn a_merge_lacks_the_runs_of_a_broken_file_until_it_is_corrected_and_swept() {
     let tiny = &format!("{}{}", super::outputs::TINY, super::outputs::PAUSE);
     let folder = project("merge-broken", &[("a.toml", tiny)]);
-    assert_status(&folder, "sweep scenarios --seeds 1..2 --out resumed", 0);
+    assert_status(&folder, "sweep scenarios --variant written --seeds 1..2 --out resumed", 0);
     folder.write("scenarios/b.toml", "name = \n");
     for out in ["resumed", "fresh"] {
-        assert_status(&folder, &format!("sweep scenarios --seeds 1..2 --out {out}"), 2);
+        assert_status(&folder, &format!("sweep scenarios --variant written --seeds 1..2 --out {out}"), 2);
         let text = assert_status(&folder, &format!("merge {out}"), 1);
         assert!(text.contains("the runs of scenarios/b.toml, which is invalid"), "{text}");
     }
     folder.write("scenarios/b.toml", tiny.replace("tiny", "other"));
-    assert_status(&folder, "sweep scenarios --seeds 1..2 --out fresh", 0);
+    assert_status(&folder, "sweep scenarios --variant written --seeds 1..2 --out fresh", 0);
     assert_status(&folder, "merge fresh", 0);
 }

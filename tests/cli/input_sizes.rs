@@ -46,7 +46,7 @@ fn a_huge_text_input_is_refused_from_a_file_and_from_a_pipe() {
 fn a_huge_file_in_a_run_directory_or_a_sweep_is_refused() {
     let folder = with_tiny("huge-stored");
     assert_status(&folder, "run tiny.toml --out r", 0);
-    assert_status(&folder, "sweep tiny.toml --seeds 1 --out s --allow-incomplete", 0);
+    assert_status(&folder, "sweep tiny.toml --variant written --seeds 1 --out s --allow-incomplete", 0);
     let trace = trace::TraceReader::new(fs::File::open(folder.0.join("r/trace.jsonl.zst")).unwrap()).unwrap();
     let header = trace::TraceWriter::new(Vec::new(), trace.header(), false).unwrap().finish().unwrap();
     folder.write("trace.jsonl", header);

@@ -104,7 +104,7 @@ fn no_output_replaces_an_input_under_any_name() {
     let folder = with_tiny_and_fault("inputs");
     let path = |name: &str| folder.0.join(name);
     assert_status(&folder, "run tiny.toml --out r", 0);
-    assert_status(&folder, "sweep tiny.toml --seeds 1 --out s", 0);
+    assert_status(&folder, "sweep tiny.toml --variant written --seeds 1 --out s", 0);
     symlink("r/trace.jsonl.zst", path("soft")).unwrap();
     symlink("r", path("folder")).unwrap();
     fs::hard_link(path("r/trace.jsonl.zst"), path("hard")).unwrap();
@@ -122,14 +122,15 @@ fn no_output_replaces_an_input_under_any_name() {
         "report r --out hard",
         "shrink r --out folder",
         "shrink r/plan.toml --out r",
-        "sweep tiny.toml --seeds 1 --out s --junit tiny.toml",
-        "sweep tiny.toml --seeds 1 --out s --properties server.properties --junit server.properties",
+        "sweep tiny.toml --variant written --seeds 1 --out s --junit tiny.toml",
+        "sweep tiny.toml --variant written --seeds 1 --out s --properties server.properties --junit server.properties",
         "merge s --junit s/results.jsonl",
         "merge s --ledger ledger.jsonl --junit ledger.jsonl",
     ] {
         assert!(assert_status(&folder, arguments, 2).contains("an input of this command"), "{arguments}");
     }
-    let mut redirected = command(&folder.0, &["sweep", "-", "--seeds", "1", "--junit", "tiny.toml"]);
+    let mut redirected =
+        command(&folder.0, &["sweep", "-", "--variant", "written", "--seeds", "1", "--junit", "tiny.toml"]);
     let output = redirected.stdin(fs::File::open(path("tiny.toml")).unwrap()).output().unwrap();
     assert_contains(&printed(&output), &["an input of this command"]);
     assert!(contents(&folder.0) == before, "{:?}", names(&folder.0));
@@ -143,7 +144,9 @@ fn a_users_file_with_the_name_of_an_output_is_not_overwritten() {
     folder.write("mine/results.jsonl", "{\"my\":\"only line\"}");
     let before = contents(&folder.0);
     assert!(assert_status(&folder, "run tiny.toml --out mine", 2).contains("not a run directory"));
-    assert!(assert_status(&folder, "sweep tiny.toml --seeds 1 --out mine", 2).contains("not a result"));
+    assert!(
+        assert_status(&folder, "sweep tiny.toml --variant written --seeds 1 --out mine", 2).contains("not a result")
+    );
     assert!(contents(&folder.0) == before, "{:?}", names(&folder.0));
 }
 
@@ -153,7 +156,7 @@ fn an_output_replaces_only_an_empty_file_or_one_of_its_own_kind() {
     let folder = with_tiny_and_fault("kinds");
     assert_status(&folder, "run tiny.toml --out r", 0);
     let commands = [
-        "sweep tiny.toml --seeds 1 --out s --junit",
+        "sweep tiny.toml --variant written --seeds 1 --out s --junit",
         "report r --out",
         "export r --format csv --out",
         "export r --format perfetto --out",
@@ -178,7 +181,7 @@ fn an_output_replaces_only_an_empty_file_or_one_of_its_own_kind() {
 fn an_output_option_that_names_a_scenario_is_refused_before_the_work_starts() {
     let folder = with_tiny_and_fault("forgotten-name");
     assert_status(&folder, "run tiny.toml --out r", 0);
-    assert_status(&folder, "sweep tiny.toml --seeds 1 --out s", 0);
+    assert_status(&folder, "sweep tiny.toml --variant written --seeds 1 --out s", 0);
     folder.write("a.toml", TINY);
     fs::copy(folder.0.join("s/results.jsonl"), folder.0.join("results.jsonl")).unwrap();
     folder.write("server.properties", "broker.id=1\nlog.dirs=/data\n");
@@ -186,7 +189,7 @@ fn an_output_option_that_names_a_scenario_is_refused_before_the_work_starts() {
     symlink(file("scenarios"), &scenarios).unwrap();
     for arguments in [
         "sweep --seeds 1 --junit a.toml tiny.toml",
-        "sweep tiny.toml --seeds 1 --out s --junit s/results.jsonl",
+        "sweep tiny.toml --variant written --seeds 1 --out s --junit s/results.jsonl",
         "merge --junit results.jsonl s/results.jsonl",
         "report r --out tiny.toml",
         "export r --format csv --out a.toml",
@@ -260,7 +263,7 @@ fn a_sweep_keeps_two_scenarios_with_the_same_name_apart() {
     for name in ["a", "b"] {
         folder.write(format!("{name}.toml"), with_intent(name) + FAILS);
     }
-    assert_status(&folder, "sweep a.toml b.toml --seeds 1 --out s --junit s.xml", 1);
+    assert_status(&folder, "sweep a.toml b.toml --variant written --seeds 1 --out s --junit s.xml", 1);
     assert_eq!(intents(&folder.0.join("s")), [("tiny".into(), "a".into()), ("tiny@".into(), "b".into())]);
     let xml = folder.read("s.xml");
     assert_contains(&xml, &["<testsuite name=\"tiny\"", "<testsuite name=\"tiny (b.toml)\""]);

@@ -118,6 +118,21 @@ fn a_sweep_takes_all_variants_and_is_incomplete_if_no_run_has_a_fault() {
 
 #[test]
 #[ignore = "slow"]
+fn a_sweep_of_a_scenario_without_random_faults_or_variants_adds_the_built_in_search() {
+    let folder = super::outputs::with_tiny_and_fault("review-built-in");
+    let variants = |options: &str| {
+        let arguments = Vec::from_iter("sweep tiny.toml --seeds 1 --json".split(' ').chain(options.split_whitespace()));
+        let lines = json_lines(&command(&folder.0, &arguments).output().unwrap());
+        let runs = lines.iter().filter(|line| line.get("fingerprint").is_some());
+        runs.map(|run| run["variant"].as_str().unwrap_or("none").to_owned()).collect::<std::collections::BTreeSet<_>>()
+    };
+    assert_eq!(Vec::from_iter(variants("--out both")), ["none", "search"]);
+    assert_eq!(Vec::from_iter(variants("--out one --variant written")), ["none"]);
+    assert_eq!(Vec::from_iter(variants("--out set --set fault.pause-1.for=200ms")), ["none"]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_folder_of_this_checkout_and_a_branch_without_a_common_ancestor_are_refused() {
     let folder = committed("review-refused", TINY);
     assert_contains(&assert_status(&folder, "test --against scenarios", 2), &["a part of this checkout"]);

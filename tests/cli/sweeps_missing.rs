@@ -28,26 +28,34 @@ fn assert_missing(folder: &Folder, arguments: &str, status: i32, missing: &str) 
 #[ignore = "slow"]
 fn a_sweep_without_runs_fails_and_so_does_its_merge() {
     let folder = with_tiny_and_fault("no-runs");
-    assert_missing(&folder, "sweep tiny.toml --seeds 10 --budget 1ns --out a", 1, "all 10 runs: the budget ended");
+    assert_missing(
+        &folder,
+        "sweep tiny.toml --variant written --seeds 10 --budget 1ns --out a",
+        1,
+        "all 10 runs: the budget ended",
+    );
     assert_missing(&folder, "merge a", 1, "all runs of a/results.jsonl");
-    assert_missing(&folder, "sweep tiny.toml --seeds 2 --shard 2/3 --out b", 1, "shard 2/3 is empty");
+    assert_missing(&folder, "sweep tiny.toml --variant written --seeds 2 --shard 2/3 --out b", 1, "shard 2/3 is empty");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_sweep_whose_budget_runs_out_after_some_runs_passes_and_so_does_its_merge() {
     let folder = with_tiny_and_fault("some-runs");
-    assert_status(&folder, "sweep tiny.toml --seeds 1-1 --out a", 0);
-    let resumed = assert_status(&folder, "sweep tiny.toml --seeds 1..=10 --budget 1ns --out a", 0);
+    assert_status(&folder, "sweep tiny.toml --variant written --seeds 1-1 --out a", 0);
+    let resumed = assert_status(&folder, "sweep tiny.toml --variant written --seeds 1..=10 --budget 1ns --out a", 0);
     assert!(resumed.starts_with("1 of 10 runs") && resumed.ends_with("PASS so far\n"), "{resumed}");
     // The stored result is found without a look at each seed.
     assert!(
-        assert_status(&folder, "sweep tiny.toml --seeds 100000000 --budget 1s --out a", 0).contains("reused: 1 run")
+        assert_status(&folder, "sweep tiny.toml --variant written --seeds 100000000 --budget 1s --out a", 0)
+            .contains("reused: 1 run")
     );
     for shard in 0..2 {
         assert_status(
             &folder,
-            &format!("sweep tiny.toml --seeds 100000 --shard {shard}/2 --budget 1s --jobs 1 --out s{shard}"),
+            &format!(
+                "sweep tiny.toml --variant written --seeds 100000 --shard {shard}/2 --budget 1s --jobs 1 --out s{shard}"
+            ),
             0,
         );
     }
@@ -59,7 +67,9 @@ fn a_sweep_whose_budget_runs_out_after_some_runs_passes_and_so_does_its_merge() 
 #[ignore = "slow"]
 fn a_merge_with_a_killed_shard_fails_until_the_shard_is_resumed() {
     let folder = with_tiny_and_fault("killed-shard");
-    let sweep = |shard| format!("sweep tiny.toml --seeds 1..5 --shard {shard}/2 --budget 1h --jobs 1 --out s{shard}");
+    let sweep = |shard| {
+        format!("sweep tiny.toml --variant written --seeds 1..5 --shard {shard}/2 --budget 1h --jobs 1 --out s{shard}")
+    };
     (0..2).for_each(|shard| drop(assert_status(&folder, &sweep(shard), 0)));
     // Lines are only appended, so a kill after the first run leaves the first line.
     let results = folder.0.join("s1/results.jsonl");
@@ -76,11 +86,11 @@ fn a_merge_with_a_killed_shard_fails_until_the_shard_is_resumed() {
 #[ignore = "slow"]
 fn a_merge_that_lacks_a_shard_fails_and_names_it() {
     let folder = with_tiny_and_fault("lacks-a-shard");
-    assert_status(&folder, "sweep tiny.toml --seeds 0..2 --shard 0/2 --out s0", 0);
+    assert_status(&folder, "sweep tiny.toml --variant written --seeds 0..2 --shard 0/2 --out s0", 0);
     assert_missing(&folder, "merge s0", 1, "shard 1/2 of the sweep of tiny with seeds 0..2");
     assert_missing(&folder, "merge s0 s0", 1, "shard 1/2");
     assert_missing(&folder, "merge s0 s1", 2, "s1: no such file or folder");
-    assert_status(&folder, "sweep tiny.toml --seeds 0..2 --shard 1/2 --out s1", 0);
+    assert_status(&folder, "sweep tiny.toml --variant written --seeds 0..2 --shard 1/2 --out s1", 0);
     assert!(assert_status(&folder, "merge s0 s1", 0).ends_with("\nPASS\n"));
 }
 

@@ -83,7 +83,7 @@ fn text_in_a_trace_is_escaped_by_show_diff_and_every_export() {
 #[ignore = "slow"]
 fn text_in_results_is_escaped_in_every_report_of_a_merge() {
     let folder = Folder::with_file("hostile-results", "it.toml", format!("{TINY}{FAILS}"));
-    assert_status(&folder, "sweep it.toml --seeds 1 --out s", 1);
+    assert_status(&folder, "sweep it.toml --variant written --seeds 1 --out s", 1);
     let mut line: Value = serde_json::from_str(folder.read("s/results.jsonl").lines().last().unwrap()).unwrap();
     for field in ["/scenario", "/variant", "/reason", "/again", "/violations/0/signature"] {
         *line["record"].pointer_mut(field).unwrap() = HOSTILE.into();
@@ -107,7 +107,8 @@ fn the_again_command_in_the_job_summary_matches_the_printed_one_and_survives_she
     {
         let folder = Folder::with_file(&format!("again-{index}"), "it.toml", format!("{TINY}{FAILS}"));
         let set = format!("intent={intent}");
-        let mut sweep = command(&folder.0, &["sweep", "it.toml", "--seeds", "1", "--set", &set]);
+        let mut sweep =
+            command(&folder.0, &["sweep", "it.toml", "--variant", "written", "--seeds", "1", "--set", &set]);
         let text = printed(&sweep.env("GITHUB_STEP_SUMMARY", "it.md").output().unwrap());
         let again =
             text.lines().find_map(|line| line.trim().strip_prefix("again: ")).unwrap_or_else(|| panic!("{text}"));

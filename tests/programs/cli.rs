@@ -73,7 +73,7 @@ fn a_run_replays_from_another_folder_and_names_a_changed_file() {
 #[ignore = "slow"]
 fn a_sweep_resumes_only_over_results_of_the_same_program() {
     let script = Script::new("cli-resume", WORKS, &format!("{PRODUCER}{PAUSE}"));
-    let sweep = |status| assert_status(&script, "sweep service/s.toml --seeds 1..3 --jobs 1", status);
+    let sweep = |status| assert_status(&script, "sweep service/s.toml --variant written --seeds 1..3 --jobs 1", status);
     assert_in_order(&sweep(0), &["2 passed", "warning: app was refused a connection to db:5432"]);
     sweep(0);
     assert_eq!(script.0.read("runs/sweep/results.jsonl").lines().count(), 2);
@@ -86,7 +86,7 @@ fn a_sweep_resumes_only_over_results_of_the_same_program() {
 #[ignore = "slow"]
 fn a_crash_at_the_start_ends_a_sweep_with_its_escaped_output() {
     let script = Script::new("cli-crash", HOSTILE, PRODUCER);
-    let summary = assert_status(&script, "sweep service/s.toml --seeds 50 --jobs 1 --junit j.xml", 1);
+    let summary = assert_status(&script, "sweep service/s.toml --variant written --seeds 50 --jobs 1 --junit j.xml", 1);
     assert_in_order(&summary, &["1 of 50 runs", "crash loop", "again:", "output before the failure:", "app-0 | <b>"]);
     assert_eq!(summary.matches("app-0 |").count(), 1, "the processes print the same: {summary}");
     assert_status(&script, "report runs/sweep/s/0", 0);
@@ -103,7 +103,8 @@ fn a_crash_at_the_start_ends_a_sweep_with_its_escaped_output() {
 fn a_missing_program_is_bad_input_and_leaves_no_results() {
     let script = Script::new("cli-missing", "", &PRODUCER.replace("\"sh\"", "\"./missing\""));
     fs::write(script.path("service/plan.toml"), format!("seed = 1\n{}", script.0.read("service/s.toml"))).unwrap();
-    let commands = ["sweep service/s.toml --seeds 50", "check service/s.toml", "replay service/plan.toml"];
+    let commands =
+        ["sweep service/s.toml --variant written --seeds 50", "check service/s.toml", "replay service/plan.toml"];
     for command in
         commands.into_iter().chain(["shrink service/plan.toml --signature x", "likelihood service/plan.toml"])
     {

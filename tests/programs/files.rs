@@ -80,7 +80,7 @@ fn outputs_in_the_working_folder_change_no_run_and_a_lookup_of_one_gets_a_warnin
     let (first, first_fingerprint) = (script.run(), fingerprint());
     let commands = [
         "report runs/s/1 --out page.html",
-        "sweep s.toml --seeds 1 --out out --junit j.xml --allow-incomplete",
+        "sweep s.toml --variant written --seeds 1 --out out --junit j.xml --allow-incomplete",
         "test s.toml --accept",
     ];
     for arguments in commands {

@@ -121,7 +121,7 @@ fn a_rebuilt_image_is_named_by_replay_and_no_stored_result_stands_for_it() {
     let script = with_image("rebuilt", "echo first", SERVICE);
     odradek(&script, "run s.toml").assert_ends(0, &[]);
     let plan = fs::read_to_string(script.path("service/runs/s/1/plan.toml")).unwrap();
-    odradek(&script, "sweep s.toml --seeds 1..2 --allow-incomplete").assert_ends(0, &["1 passed"]);
+    odradek(&script, "sweep s.toml --variant written --seeds 1..2 --allow-incomplete").assert_ends(0, &["1 passed"]);
     fs::remove_dir_all(script.path("service/oci")).unwrap();
     odradek(&script, "replay runs/s/1").assert_ends(0, &["the recorded version runs from the cache"]);
     odradek(&script, "run s.toml").assert_ends(2, &["image `./oci` of `app`: cannot read"]);
@@ -131,7 +131,7 @@ fn a_rebuilt_image_is_named_by_replay_and_no_stored_result_stands_for_it() {
             .text
             .contains("an image has changed since this run was recorded: ./oci was sha256:")
     );
-    odradek(&script, "sweep s.toml --seeds 1..2").assert_ends(1, &["FAIL"]);
+    odradek(&script, "sweep s.toml --variant written --seeds 1..2").assert_ends(1, &["FAIL"]);
     let cached = plan.split('"').find(|part| part.starts_with("sha256:")).unwrap();
     for digest in [&layout::digest(b""), cached] {
         odradek(&script, &format!("run s.toml --set service.app.digest=\"{digest}\""))

@@ -39,7 +39,7 @@ fn a_fault_that_never_fires_is_incomplete_in_every_command_and_has_status_0_only
     let script = Script::new("incomplete-fault", WORK, &scenario);
     for line in [
         "run s.toml",
-        "sweep s.toml --seeds 1 --out a --junit j",
+        "sweep s.toml --variant written --seeds 1 --out a --junit j",
         "merge a --junit j",
         "test s.toml --accept --junit j",
     ] {
@@ -76,8 +76,8 @@ fn crash_points_are_incomplete_with_a_condition_on_the_faults_that_they_replace(
 fn a_scenario_that_the_budget_never_starts_makes_the_sweep_incomplete() {
     let script = Script::new("incomplete-budget", WORK, SCENARIO);
     fs::write(script.path("service/t.toml"), read(&script, "s.toml").replace("\"s\"", "\"t\"")).unwrap();
-    odradek(&script, "sweep s.toml --seeds 1").assert_ends(0, &[]);
-    let run = odradek(&script, "sweep s.toml t.toml --seeds 1 --budget 1ns");
+    odradek(&script, "sweep s.toml --variant written --seeds 1").assert_ends(0, &[]);
+    let run = odradek(&script, "sweep s.toml t.toml --variant written --seeds 1 --budget 1ns");
     run.assert_ends(1, &["1 passed", "reused: 1 run", "missing: all runs of t: the budget ended", "INCOMPLETE"]);
     odradek(&script, "sweep s.toml t.toml --crash-points --budget 1ns --junit j")
         .assert_ends(1, &["INCOMPLETE: 0 of 2"]);

@@ -26,7 +26,10 @@ fn assert_new_files_are_noticed(name: &str, keys: &str) {
         std::os::unix::fs::symlink(script.path("beside"), script.path("service/linked")).unwrap();
         let add_and_sweep = |file: &str| {
             fs::write(script.path(file), "row\n").unwrap();
-            let mut sweep = command(&script.path("service"), &["sweep", "s.toml", "--seeds", "1", "--jobs", "1"]);
+            let mut sweep = command(
+                &script.path("service"),
+                &["sweep", "s.toml", "--variant", "written", "--seeds", "1", "--jobs", "1"],
+            );
             // The scenario has no fault.
             sweep.arg("--allow-incomplete");
             let status = sweep.env("XDG_CACHE_HOME", script.path("cache")).output().unwrap().status.code().unwrap();

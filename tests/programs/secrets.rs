@@ -211,7 +211,7 @@ fn no_command_writes_a_secret_of_a_scenario_a_sample_a_compose_file_or_an_option
     run("plan s.toml --toml", &[], 0);
     run("replay plain", &[], 0);
     run("shrink plain --attempts 2", &[], 0);
-    run("sweep s.toml --seeds 2 --junit sweep.xml --set", &[PASSWORD], 1);
+    run("sweep s.toml --variant written --seeds 2 --junit sweep.xml --set", &[PASSWORD], 1);
     run("report runs/sweep --sarif sweep.sarif", &[], 0);
     run("merge runs/sweep --junit merged.xml", &[], 1);
     run("sweep s.toml --crash-points --step POST --failure kill-before --junit table.xml", &[], 1);

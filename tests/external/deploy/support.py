@@ -38,7 +38,9 @@ def write_scenario(path, passes=True):
     text = (ROOT / "scenarios/acks-one-loses.toml").read_text()
     text = re.sub(r'(?m)^name *= "acks-one-loses"', 'name = "orders"', text)
     path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_text(text if passes else re.sub(r"(?m)^violation *=.*", "", text))
+    # A variant of its own keeps the built-in search out of its sweeps.
+    failing = re.sub(r"(?m)^violation *=.*", "", text) + '\n[[variant]]\nname = "written"\ndefault = true\n'
+    path.write_text(text if passes else failing)
 
 
 class Case(unittest.TestCase):

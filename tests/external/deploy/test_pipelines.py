@@ -214,7 +214,7 @@ class Pipeline:
     def test_failing_sweep_fails_the_pull_request_and_uploads_its_runs(self):
         self.break_scenario()
         self.assert_job(self.pull_request(), False, "4x lost-write/")
-        self.assertEqual(len(list(self.artifact().glob("orders/*/plan.toml"))), 4)
+        self.assertEqual(len(list(self.artifact().glob("orders/written/*/plan.toml"))), 4)
         self.assertIn("<failure", (self.artifact() / "junit.xml").read_text())
 
     def test_night_passes_with_all_shards_and_fails_without_one(self):

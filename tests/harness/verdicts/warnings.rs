@@ -81,7 +81,7 @@ fn chaos_without_a_fault_is_reported_by_run_sweep_and_merge() {
     assert!(assert_status(&folder, "run s.toml --out r", 0).contains("warning: no fault of [chaos] fired"));
     let verdict: Value = serde_json::from_slice(&fs::read(folder.0.join("r/verdict.json")).unwrap()).unwrap();
     assert_eq!(verdict["warnings"][0]["signature"], "no-fault/chaos");
-    let swept = assert_status(&folder, "sweep s.toml --seeds 1..3 --out o", 1);
+    let swept = assert_status(&folder, "sweep s.toml --variant written --seeds 1..3 --out o", 1);
     assert!(swept.contains("warning: 2 of 2 runs of chaos-without-faults, such as seed 1: no fault"), "{swept}");
     assert!(assert_status(&folder, "merge o --json", 1).contains(r#""warned_runs":{"no-fault/chaos":2}"#));
 }
@@ -90,18 +90,25 @@ fn chaos_without_a_fault_is_reported_by_run_sweep_and_merge() {
 #[ignore = "slow"]
 fn a_merge_counts_only_the_version_of_a_file_that_was_swept_last() {
     let folder = with_case("merge-after-fix");
-    assert_status(&folder, "sweep s.toml --seeds 6 --out o", 1);
-    assert_status(&folder, "sweep s.toml --seeds 1 --out o --set producer.p.persistent=true --allow-incomplete", 0);
+    assert_status(&folder, "sweep s.toml --variant written --seeds 6 --out o", 1);
+    assert_status(
+        &folder,
+        "sweep s.toml --variant written --seeds 1 --out o --set producer.p.persistent=true --allow-incomplete",
+        0,
+    );
     assert!(!assert_status(&folder, "merge o", 1).contains("versions of"), "--set makes another sweep");
     let path = folder.0.join("s.toml");
     let before = fs::read_to_string(&path).unwrap();
     fs::write(&path, before.replace("persistent = false", "persistent = true")).unwrap();
-    assert_status(&folder, "sweep s.toml --seeds 6 --out o", 0);
+    assert_status(&folder, "sweep s.toml --variant written --seeds 6 --out o", 0);
     assert_contains(&assert_status(&folder, "merge o", 0), &["6 of 6 runs"]);
-    assert_status(&folder, "sweep s.toml --seeds 6 --out fixed", 0);
+    assert_status(&folder, "sweep s.toml --variant written --seeds 6 --out fixed", 0);
 
     fs::write(&path, before).unwrap();
-    assert_contains(&assert_status(&folder, "sweep s.toml --seeds 6 --out o", 1), &["reused: 6 runs"]);
+    assert_contains(
+        &assert_status(&folder, "sweep s.toml --variant written --seeds 6 --out o", 1),
+        &["reused: 6 runs"],
+    );
     assert_status(&folder, "merge o", 1);
     assert_contains(&assert_status(&folder, "merge o fixed", 1), &["2 versions of s.toml"]);
 }

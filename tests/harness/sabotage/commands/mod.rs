@@ -50,9 +50,12 @@ const SUBJECTS: [Subject; 2] = [
 // Each way is a list of commands, of which the last gives the verdict.
 const RUN: &[&str] = &["run s.toml"];
 const REPLAY: &[&str] = &["run s.toml --out r", "replay r/plan.toml"];
-const SWEEP: &[&str] = &["sweep s.toml --seeds 1..2"];
-const SHARDS: &[&str] =
-    &["sweep s.toml --seeds 1..3 --shard 0/2 --out a", "sweep s.toml --seeds 1..3 --shard 1/2 --out b", "merge a b"];
+const SWEEP: &[&str] = &["sweep s.toml --variant written --seeds 1..2"];
+const SHARDS: &[&str] = &[
+    "sweep s.toml --variant written --seeds 1..3 --shard 0/2 --out a",
+    "sweep s.toml --variant written --seeds 1..3 --shard 1/2 --out b",
+    "merge a b",
+];
 const TEST: &[&str] = &["test s.toml --accept"];
 // Each harm begins with a restart. The nightly test with pytest tries all failures.
 const CRASH_POINTS: &[&str] = &["sweep s.toml --crash-points --failure kill-before,sigterm --fail-fast --jobs 1"];

@@ -52,7 +52,9 @@ pub fn print_remarks(scenario: &Scenario) {
     static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
     let mut printed = PRINTED.lock().unwrap_or_else(PoisonError::into_inner);
     // The other side of a review has the same warnings in another folder.
-    for warning in scenario.deployment_warnings.iter().filter(|it| printed.insert(it.message.clone())) {
+    let warnings = Vec::from_iter(scenario.deployment_warnings.iter().filter(|it| !printed.contains(&it.message)));
+    for warning in warnings {
+        printed.insert(warning.message.clone());
         runner::progress::print_warning(&warning.to_string());
     }
     let assumed = format!("assumed for {}: {}", scenario.name(), scenario.assumed.join("; "));
