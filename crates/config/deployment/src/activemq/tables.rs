@@ -11,6 +11,10 @@ impl Cluster {
     pub(crate) fn tables(&self, head: Table) -> Tables {
         let mut tables = Tables::default();
         tables.note(&self.brokers.origin, strings::counted(self.brokers.value, "broker"));
+        let simulated = plan::tables::activemq::VERSION;
+        if self.version.origin.is_assumed() || !self.version.value.starts_with(simulated) {
+            tables.assume(format!("ActiveMQ {simulated}"));
+        }
         if self.store.value == Store::Jdbc {
             tables.assume("a shared file store in place of the database");
         }

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::{Binding, Cluster, Consumer, Exchange, MatchingPolicies, Policy, Publisher, Queue, QueueType};
 use crate::table::{Table, Tables};
-use crate::{Origin, Settings, Sourced};
+use crate::{Message, Origin, Settings, Sourced};
 
 const DEFAULT_VHOST: &str = "default_vhost";
 
@@ -32,8 +32,14 @@ impl Cluster {
         for queue in &self.queues {
             tables.note(&queue.origin, format!("the {} queue {}", queue.kind.value.name(), queue.name));
         }
-        let (own, others): (Vec<&Queue>, Vec<&Queue>) =
+        let (own, mut others): (Vec<&Queue>, Vec<&Queue>) =
             self.queues.iter().partition(|it| it.vhost == vhost && has_plain_name(it));
+        // A scenario with another default virtual host, which only `login` can ask for here, cannot have `/` too.
+        let left_out: Vec<&Queue> = others.extract_if(.., |queue| queue.vhost == "/" && vhost != "/").collect();
+        if let Some(location) = left_out.iter().find_map(|queue| queue.origin.location()) {
+            let warning = Message::new(location.clone(), "the definitions of the virtual host `/` are left out");
+            tables.warnings.push(warning.help("declare the queues that your services do not declare themselves"));
+        }
         if let Some(first) = others.first() {
             let definitions = text(&self.definitions(&others, vhost).to_string());
             head = head.sourced("definitions", format!("{{ text = {definitions} }}"), &first.kind);
@@ -76,7 +82,15 @@ impl Cluster {
         }
         let (exchanges, bindings) = self.routes(vhost);
         for exchange in self.topology.exchanges.iter().filter(|it| it.vhost == vhost && !is_simulated(it)) {
-            tables.assume(format!("no exchange {}, whose type {} is not simulated", exchange.name, exchange.kind));
+            let Exchange { name, kind, .. } = exchange;
+            // An exchange has no line of its own.
+            match self.queues.iter().find_map(|queue| queue.origin.location()) {
+                Some(location) => {
+                    let text = format!("the exchange {name} is left out, because its type {kind} is not simulated");
+                    tables.warnings.push(Message::new(location.clone(), text));
+                }
+                None => tables.assume(format!("no exchange {name}, whose type {kind} is not simulated")),
+            }
         }
         for exchange in &exchanges {
             let alternate = exchange.alternate.as_deref().filter(|name| has_exchange(&exchanges, name));

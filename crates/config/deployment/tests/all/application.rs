@@ -208,7 +208,7 @@ fn a_compatible_broker_is_simulated_as_kafka_with_a_warning() {
 }
 
 #[test]
-fn mounted_definitions_become_queues_unless_a_scenario_cannot_have_them() {
+fn mounted_definitions_become_queues_and_an_exchange_that_is_not_simulated_gets_a_warning() {
     let service = "\n  mq:\n    image: rabbitmq:4\n    volumes: [./d.json:/etc/rabbitmq/definitions.json]";
     let definitions = r#"{"queues": [{"name": "mail", "vhost": "/", "durable": true,
         "arguments": {"x-message-ttl": 900}}],
@@ -222,8 +222,9 @@ fn mounted_definitions_become_queues_unless_a_scenario_cannot_have_them() {
     assert_eq!(with_policy.queueing().queues[0].integer("x-max-length"), Some(5));
     assert_eq!(with_policy.declared_topology().queues[0].integer("x-max-length"), None);
     let application = read(&[service], &[("d.json", &definitions.replace("\"topic\"", "\"x-delayed-message\""))]);
-    assert_warns(&application, "the declared topics or queues are left out");
-    assert_eq!(plan(application).system(), System::RabbitMq);
+    assert_warns(&application, "the exchange shop is left out");
+    let plan = plan(application);
+    assert_eq!((plan.system(), plan.queueing().queues.len()), (System::RabbitMq, 1));
 }
 
 #[test]

@@ -73,7 +73,7 @@ fn a_condition_with_a_pattern_stands_for_one_on_each_topic_on_which_it_can_fail(
     assert_eq!(Vec::from_iter(expect.never.iter().map(ToString::to_string)), ["blocked(orders) > 9s"]);
     assert_eq!(
         Vec::from_iter(expect.eventually.iter().map(|it| it.that.to_string())),
-        ["isr(orders/*) == 1", "isr(mail-1/*) == 1"]
+        ["isr(mail-1/*) == 1", "isr(orders/*) == 1"]
     );
 }
 

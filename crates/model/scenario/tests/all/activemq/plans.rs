@@ -98,7 +98,7 @@ fn the_example_of_every_key_is_accepted_and_round_trips() {
     let own_tables = ["cluster", "queue", "topic", "producer", "consumer"];
     for key in System::ActiveMq.keys().filter(|key| own_tables.contains(&key.table)) {
         // These examples need a file or another key. content.rs has their round trips.
-        if matches!(key.name, "samples" | "format" | "schema") {
+        if matches!(key.name, "from" | "samples" | "format" | "schema") {
             continue;
         }
         let element = match (key.table, key.name) {

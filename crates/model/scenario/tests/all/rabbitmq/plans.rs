@@ -41,7 +41,7 @@ fn the_example_of_every_key_is_accepted_and_round_trips() {
     let own_tables = ["cluster", "queue", "exchange", "binding", "producer", "consumer"];
     for key in System::RabbitMq.keys().filter(|key| own_tables.contains(&key.table)) {
         // These examples need a file or another key. content.rs and definitions.rs have their round trips.
-        if matches!(key.name, "definitions" | "samples" | "format" | "schema") {
+        if matches!(key.name, "from" | "definitions" | "samples" | "format" | "schema") {
             continue;
         }
         let element = match (key.table, key.name) {

@@ -211,7 +211,7 @@ mod tests {
             "Topic: a PartitionCount: 1 ReplicationFactor: 1 Configs: {configs}\nTopic: a Partition: 0 Replicas: 1"
         );
         let mut remarks = Vec::new();
-        let topics = read(&text, &mut remarks).map_err(|(line, problem)| {
+        let topics = described_topics(&text, &mut remarks).map_err(|(line, problem)| {
             assert_eq!(line, Some(1));
             problem
         })?;
