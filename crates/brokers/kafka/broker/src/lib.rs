@@ -32,6 +32,7 @@ pub use config::{
 pub use controller::run_controller_node;
 pub use flaws::kafka::{Flaw, Flaws};
 pub use framing::kafka_framing;
+pub use metadata::placement::assign_replicas_rack_aware;
 pub use partitions::directories::paths as log_dirs;
 pub use sasl::users::Users;
 // For the fuzz target.

@@ -21,6 +21,7 @@ pub(crate) mod system;
 pub(crate) mod terms;
 mod timing;
 pub(crate) mod undisturbed;
+mod unused;
 mod zones;
 
 use std::collections::BTreeMap;

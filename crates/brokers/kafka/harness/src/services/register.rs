@@ -47,7 +47,10 @@ impl Component for Tools {
                 });
             }
         }
-        add_service(run, SETUP, |host, plan, state| Box::pin(async move { create_topics(host, &plan, state).await }));
+        let has_user_code = !run.user_services.services.is_empty();
+        add_service(run, SETUP, move |host, plan, state| {
+            Box::pin(async move { create_topics(host, &plan, state, has_user_code).await })
+        });
         let audit_state = self.audit.clone();
         add_service(run, AUDITOR, move |host, plan, state| {
             let audit_state = audit_state.clone();

@@ -5,7 +5,8 @@ use std::time::Duration;
 use client::{Admin, ClientConfig, ClientError, NewTopic};
 use host::Host;
 use plan::Plan;
-use trace::{EventId, Name, Partition};
+use sorted::Map;
+use trace::{EventId, Name, Partition, broker_name};
 use wire::kafka::ErrorCode;
 
 use super::{SharedState, bootstrap, settings};
@@ -18,13 +19,19 @@ pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 pub(super) const RETRY_BACKOFF: Duration = Duration::from_millis(250);
 
 /// Creates the topics and configures the groups, retrying while the cluster starts up.
-pub async fn create_topics(host: Host, plan: &Plan, state: SharedState) {
+///
+/// Unused topics come last, when the services have started, so that they change neither the time of that start nor the
+/// placement of another topic. With `has_user_code`, any topic may be in use.
+pub async fn create_topics(host: Host, plan: &Plan, state: SharedState, has_user_code: bool) {
     let admin = Admin::new(host.clone(), bootstrap(plan), ClientConfig::default());
+    let unused_names = plan.unused_topics();
     let initial = plan.topics().iter().filter(|topic| !plan.is_created_by_a_fault(&topic.name));
-    let topics: Vec<NewTopic> = initial.map(|topic| new_topic(plan, topic)).collect();
+    let (unused, used): (Vec<NewTopic>, Vec<NewTopic>) = initial
+        .map(|topic| new_topic(plan, topic))
+        .partition(|topic| !has_user_code && unused_names.contains(topic.name.as_str()));
     let on_error = |error| *state.setup_error.borrow_mut() = Some(explain_setup_error(plan, &error));
     let mut ready = EventId::ROOT;
-    for chunk in split_into_requests(topics) {
+    for chunk in split_into_requests(used) {
         ready = create(&host, &admin, EventId::ROOT, &chunk, on_error).await;
     }
     for group in plan.groups() {
@@ -33,6 +40,26 @@ pub async fn create_topics(host: Host, plan: &Plan, state: SharedState) {
     }
     state.setup_error.borrow_mut().take();
     state.topics_ready.set(Some(ready));
+    if unused.is_empty() {
+        return;
+    }
+    for chunk in split_into_requests(unused.into_iter().map(|topic| with_placement(&host, plan, topic)).collect()) {
+        create(&host, &admin, ready, &chunk, on_error).await;
+    }
+    state.setup_error.borrow_mut().take();
+}
+
+/// Places a topic as a controller would, from a random stream of its own. The controller's stream also places the internal topics.
+fn with_placement(host: &Host, plan: &Plan, topic: NewTopic) -> NewTopic {
+    let is_running = |id: &u32| plan.added_brokers().all(|added| added != broker_name(*id as i32).as_str());
+    let brokers = (1..=plan.machines().brokers).filter(is_running);
+    let racks: Map<i32, &str> = brokers.map(|id| (id as i32, plan.machines().rack(id).unwrap_or_default())).collect();
+    let mut entropy = host.entropy(&format!("placement/{}", topic.name));
+    let [start, shift] = [(); 2].map(|()| entropy.below(plan.machines().brokers.into()) as usize);
+    let (partitions, replicas) = (topic.partitions as usize, topic.replication as usize);
+    // Without a placement, the controller refuses the topic and says why.
+    let placed = broker::assign_replicas_rack_aware(&racks, partitions, replicas, start, shift).ok();
+    NewTopic { assignment: topic.assignment.or(placed), ..topic }
 }
 
 /// Adds the responsible setting, if known, to an error of topic creation.
