@@ -263,7 +263,7 @@ fn each_module_of_flows_uses_only_earlier_ones() {
 
 #[test]
 fn each_module_of_state_uses_only_earlier_ones() {
-    let modules = "printed table fold causes text columns describe obstacles dialect explain difference divergence story stalls digest";
+    let modules = "printed table fold causes text lists columns describe obstacles dialect explain difference divergence story stalls digest";
     assert_layers("crates/check/state/src", modules);
 }
 

@@ -11,6 +11,7 @@ mod digest;
 mod divergence;
 mod explain;
 mod fold;
+mod lists;
 mod obstacles;
 pub mod printed;
 mod stalls;
@@ -43,7 +44,8 @@ pub use fold::queue::{
 pub use fold::{
     Blocked, ClusterState, FaultState, KeyFrames, NodeState, OUTAGE_THRESHOLD_NS, ResourceState, SharedStore,
 };
+pub use lists::{LISTED_WHEN_TRUNCATED, MAX_ALIKE, MAX_LISTED, and_more, fold_alike, fold_texts};
 pub use obstacles::Obstacle;
 pub use story::{Chapter, Digest, Line};
 pub use table::{Hints, MixHasher, Table};
-pub use text::{LISTED_WHEN_TRUNCATED, MAX_LISTED, is_unprintable, one_line, printable};
+pub use text::{is_unprintable, one_line, printable};

@@ -5,11 +5,6 @@
 use std::borrow::Cow;
 use std::fmt::Write;
 
-/// The most partitions of one topic, or the most topics, that are listed in full. More are counted.
-pub const MAX_LISTED: usize = 12;
-/// The number of topics that are still listed when there are more than [`MAX_LISTED`].
-pub const LISTED_WHEN_TRUNCATED: usize = 4;
-
 /// The text after the first `#` of a command that a CI runner accepts anywhere in a line: GitHub Actions, Azure
 /// Pipelines, TeamCity.
 const CI_COMMANDS: [&str; 3] = ["#[", "#vso[", "#teamcity["];

@@ -4,14 +4,12 @@ use harness::conclude::tables::{self, has_program};
 use harness::conclude::verdict::{aborted, describe_outcomes};
 use harness::conclude::{Recording, Reporter, abbreviate, bucket};
 use harness::topology::Wording;
-use judge::Summary;
+use judge::{GroupRow, RecordCounts, Summary, TopicRow};
 use outcome::{RunRecord, Warning};
-use plan::{Plan, System, Terms};
-use sorted::Map;
-use state::MAX_LISTED;
+use plan::{Plan, System, Terms, Topic};
 use state::story::ClosingLine;
+use state::{MAX_ALIKE, MAX_LISTED};
 use strings::counted;
-use trace::Partition;
 
 use crate::client_errors;
 use crate::cluster::Kafka;
@@ -28,14 +26,12 @@ pub(crate) const WORDING: Wording = Wording {
 
 impl Reporter for Kafka {
     fn title(&self, plan: &Plan) -> String {
-        let topics = plan.topics().iter().filter(|topic| !topic.is_internal()).map(|topic| {
-            let min = topic.effective_config(plan.machines()).integer("min.insync.replicas");
-            let (partitions, replicas) =
-                (counted(topic.partitions, "partition"), counted(topic.replication, "replica"));
-            format!("{}: {partitions}, {replicas}, min ISR {min}", topic.name)
-        });
-        let topics: String =
-            abbreviate(topics.collect(), "more topics").iter().flat_map(|topic| ["; ", topic]).collect();
+        let topics: Vec<&Topic> = plan.topics().iter().filter(|topic| !topic.is_internal()).collect();
+        let topics: String = if topics.len() > MAX_ALIKE {
+            format!("; {} topics: {}", topics.len(), describe_topics(plan, &topics))
+        } else {
+            topics.iter().map(|topic| format!("; {}: {}", topic.name, describe_topics(plan, &[topic]))).collect()
+        };
         let (brokers, metadata) = (plan.machines().brokers, plan.quorum().nodes());
         let flaws = match plan.machines().flaws.as_slice() {
             [] => String::new(),
@@ -76,10 +72,34 @@ impl Reporter for Kafka {
     }
 
     fn closing_lines(&self, plan: &Plan, summary: &Summary) -> Vec<ClosingLine> {
-        let mut lines: Vec<ClosingLine> = summary.topics.iter().map(|row| topic_line(plan, summary, row)).collect();
-        for row in summary.groups.iter().filter(|row| !has_program(summary, row.group)) {
-            let repeated = if row.reprocessed == 0 { "nothing" } else { "some" };
-            let portable = format!("group {:<8} done twice: {repeated}", row.group.as_str());
+        let unused = plan.unused_topics();
+        let is_used = |topic: &&Topic| !topic.is_internal() && !unused.contains(topic.name.as_str());
+        let is_small =
+            plan.topics().iter().filter(is_used).map(|it| it.partitions as usize).sum::<usize>() <= MAX_LISTED;
+        let (called, topics): (Vec<&TopicRow>, Vec<&TopicRow>) =
+            summary.topics.iter().partition(|row| plan.is_called(row.topic.as_str()));
+        let mut lines = Vec::new();
+        if topics.len() > MAX_ALIKE {
+            let mut counts = RecordCounts::default();
+            topics.iter().for_each(|row| counts.add(&row.records));
+            lines.push(ClosingLine::Result(describe_harms(
+                &format!("{} topics:", topics.len()),
+                &counts,
+                none_or_some,
+            )));
+            lines.extend(called.iter().map(|row| topic_line(plan, summary, row, is_small)));
+        } else {
+            lines.extend(summary.topics.iter().map(|row| topic_line(plan, summary, row, is_small)));
+        }
+        let groups: Vec<&GroupRow> = summary.groups.iter().filter(|row| !has_program(summary, row.group)).collect();
+        let repeated = |count: u64| if count == 0 { "nothing" } else { "some" };
+        if groups.len() > MAX_ALIKE {
+            let count = groups.iter().map(|row| row.reprocessed).sum();
+            lines.push(ClosingLine::Result(format!("{} groups: done twice: {}", groups.len(), repeated(count))));
+            return lines;
+        }
+        for row in groups {
+            let portable = format!("group {:<8} done twice: {}", row.group.as_str(), repeated(row.reprocessed));
             let text = format!("{portable}        a partition without owner: {}", bucket(row.unowned_longest_ns));
             lines.push(ClosingLine::Measured { text, portable: Some(portable) });
         }
@@ -91,44 +111,54 @@ impl Reporter for Kafka {
     }
 }
 
-/// The digest's line about the records and the outages of a topic.
-fn topic_line(plan: &Plan, summary: &Summary, row: &judge::TopicRow) -> ClosingLine {
-    let none_or_some = |count: u64| if count == 0 { "none" } else { "some" }.to_owned();
-    let counts = &row.records;
-    let describe_counts = |show: &dyn Fn(u64) -> String| {
-        let topic = row.topic.as_str();
-        if plan.is_called(topic) {
-            let failed = none_or_some(counts.failed);
-            let unknown = none_or_some(counts.unknown);
-            return format!("calls of {topic}: {failed} failed, {unknown} without an answer");
-        }
-        // The number of records behind a stuck offset depends on the schedule.
-        let is_stuck = counts.lost > 0 && counts.unreadable > 0;
-        let lost = if is_stuck { "some (unreadable)".to_owned() } else { show(counts.lost) };
-        format!(
-            "{topic:<8} lost {lost}, duplicated {}, out of order {}",
-            show(counts.duplicated),
-            show(counts.out_of_order)
-        )
+/// For example `1000 partitions, 2 to 3 replicas, min ISR 2`.
+fn describe_topics(plan: &Plan, topics: &[&Topic]) -> String {
+    let range = |value: &dyn Fn(&Topic) -> i64| {
+        let values = || topics.iter().map(|topic| value(topic));
+        let [low, high] = [values().min(), values().max()].map(Option::unwrap_or_default);
+        if low == high { low.to_string() } else { format!("{low} to {high}") }
     };
-    let blocked = summary.partitions.iter().filter(|it| it.partition.topic == row.topic && it.longest_ns > 0);
-    let blocked = outages(blocked.map(|it| (it.partition, bucket(it.longest_ns))).collect());
-    ClosingLine::Measured {
-        text: format!("{}        blocked  {blocked}", describe_counts(&|count| count.to_string())),
-        portable: Some(describe_counts(&none_or_some)),
-    }
+    let partitions = counted(topics.iter().map(|topic| topic.partitions).sum::<u32>(), "partition");
+    let replicas = counted(range(&|topic| topic.replication.into()), "replica");
+    let min_isr = range(&|topic| topic.effective_config(plan.machines()).integer("min.insync.replicas"));
+    format!("{partitions}, {replicas}, min ISR {min_isr}")
 }
 
-/// Lists the longest outage of each partition, or counts partitions per bucket if there are too many.
-fn outages(blocked: Vec<(Partition, &str)>) -> String {
-    let list = |items: Vec<String>| items.join(", ");
-    if blocked.is_empty() {
-        return "never".to_owned();
+fn none_or_some(count: u64) -> String {
+    if count == 0 { "none" } else { "some" }.to_owned()
+}
+
+/// Says what went wrong with the records of `subject`. `show` writes a count.
+fn describe_harms(subject: &str, counts: &RecordCounts, show: fn(u64) -> String) -> String {
+    // The number of records behind a stuck offset depends on the schedule.
+    let is_stuck = counts.lost > 0 && counts.unreadable > 0;
+    let lost = if is_stuck { "some (unreadable)".to_owned() } else { show(counts.lost) };
+    format!(
+        "{subject:<8} lost {lost}, duplicated {}, out of order {}",
+        show(counts.duplicated),
+        show(counts.out_of_order)
+    )
+}
+
+/// The digest's line about the records of a topic. In a small cluster it has their counts, and the outage of each partition.
+fn topic_line(plan: &Plan, summary: &Summary, row: &TopicRow, is_small: bool) -> ClosingLine {
+    let (topic, counts) = (row.topic.as_str(), &row.records);
+    let describe_counts = |show: fn(u64) -> String| {
+        if !plan.is_called(topic) {
+            return describe_harms(topic, counts, show);
+        }
+        let [failed, unknown] = [counts.failed, counts.unknown].map(none_or_some);
+        format!("calls of {topic}: {failed} failed, {unknown} without an answer")
+    };
+    let portable = describe_counts(none_or_some);
+    if !is_small {
+        return ClosingLine::Result(portable);
     }
-    if blocked.len() <= MAX_LISTED {
-        return list(blocked.iter().map(|(partition, duration)| format!("{partition} {duration}")).collect());
+    let blocked = summary.partitions.iter().filter(|it| it.partition.topic == row.topic && it.longest_ns > 0);
+    let blocked: Vec<String> = blocked.map(|it| format!("{} {}", it.partition, bucket(it.longest_ns))).collect();
+    let blocked = if blocked.is_empty() { "never".to_owned() } else { abbreviate(blocked, "more").join(", ") };
+    ClosingLine::Measured {
+        text: format!("{}        blocked  {blocked}", describe_counts(|count| count.to_string())),
+        portable: Some(portable),
     }
-    let mut counts: Map<&str, usize> = Map::new();
-    blocked.iter().for_each(|(_, duration)| *counts.entry(duration).or_default() += 1);
-    list(counts.into_iter().map(|(duration, count)| format!("{count} partitions {duration}")).collect())
 }

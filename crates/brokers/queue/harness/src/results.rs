@@ -58,8 +58,13 @@ impl Reporter for QueueCluster {
     /// The digest's line for each queue that was published to. It has no counts and no duplicates, since the messages in flight at a fault
     /// depend on the schedule.
     fn closing_lines(&self, _: &Plan, summary: &Summary) -> Vec<ClosingLine> {
+        let none_or_some = |count: u64| if count == 0 { "none" } else { "some" };
+        if summary.topics.len() > state::MAX_ALIKE {
+            let lost = none_or_some(summary.topics.iter().map(|row| row.records.lost).sum());
+            return vec![ClosingLine::Result(format!("all queues: lost {lost}"))];
+        }
         let line = |row: &judge::TopicRow| {
-            let lost = if row.records.lost == 0 { "none" } else { "some" };
+            let lost = none_or_some(row.records.lost);
             let blocked = if row.longest_ns == 0 { "never" } else { bucket(row.longest_ns) };
             let portable = format!("{:<8} lost {lost}", row.topic.as_str());
             let text = format!("{portable}        blocked  {blocked}");

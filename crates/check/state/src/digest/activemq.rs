@@ -7,6 +7,7 @@ use trace::{DeadLetter, Event, EventKind, Name, PublishFailure, RemovalReason, b
 
 use crate::describe::activemq::{deletion_label, limit_label, removal_label};
 use crate::digest::changes::Granularity;
+use crate::digest::summary;
 use crate::digest::timeline::{Step, Timeline, collapse};
 use crate::fold::ClusterState;
 use crate::story::Statement;
@@ -107,13 +108,8 @@ impl ActiveMqChanges {
             false => describe_net(steps).map(|line| (0, line)).into_iter().collect(),
         };
         let mut lines: Vec<_> = of_primary.into_iter().map(|(at, text)| (at, Statement::Change(text))).collect();
-        for (incident, (at, count)) in self.incidents.iter().filter(|(it, _)| is_timed || !it.depends_on_schedule()) {
-            let mut statement = incident.statement();
-            if is_timed && *count > 1 {
-                statement.add_repeats(&format!(" ({count} in all)"));
-            }
-            lines.push((*at, statement));
-        }
+        let incidents = self.incidents.iter().filter(|(it, _)| is_timed || !it.depends_on_schedule());
+        lines.extend(summary::of_incidents(incidents.map(|(it, seen)| (it.statement(), *seen)), is_timed));
         lines
     }
 

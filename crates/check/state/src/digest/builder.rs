@@ -5,10 +5,14 @@ use sorted::{Map, Set};
 use trace::{Event, EventKind, Name, Phase};
 
 use super::changes::{ChapterChanges, Granularity};
+use super::summary;
 use crate::describe::program::{describe_step, without_last_write};
 use crate::fold::ClusterState;
 use crate::stalls::{Findings, Stalls};
 use crate::story::{Digest, FaultHeading, FiredFault, Statement, Story, StoryChapter, StoryLine};
+
+/// A wait for a request that was in flight at a fault begins up to this long before the fault.
+const IN_FLIGHT_NS: u64 = 1_000_000_000;
 
 /// The heading of the current chapter.
 struct Heading {
@@ -69,10 +73,12 @@ impl DigestBuilder {
         self
     }
 
-    /// Adds lines to the story for long waits, slow readers and repeated errors, which name the plan's settings.
+    /// Adds lines to the story for long waits, slow readers and repeated errors, which name the plan's settings. Leaves the
+    /// plan's unused topics out of the digest.
     #[must_use]
     pub fn with_plan(mut self, plan: &plan::Plan) -> DigestBuilder {
         self.stalls = Some(Box::new(Stalls::new(plan)));
+        self.changes.set_plan(plan);
         self.with_core(&plan.phases.core)
     }
 
@@ -250,8 +256,13 @@ impl DigestBuilder {
             self.start_chapter(None, state);
         }
         if let Some(stalls) = self.stalls.take() {
-            let Findings { waits, short_waits, lines } = stalls.finish();
-            for (at, statement) in waits.iter().map(|wait| (wait.at, wait.to_statement())).chain(lines) {
+            let Findings { waits, short_waits, errors, lines } = stalls.finish();
+            let chapter_at = |at: u64| self.story.chapters.partition_point(|chapter| chapter.heading.at <= at);
+            let keyed = waits.iter().map(|wait| ((chapter_at(wait.at + IN_FLIGHT_NS), wait.is_write), wait));
+            let of_waits = summary::of_waits(keyed);
+            let errors = errors.into_iter().map(|(it, line)| ((chapter_at(line.0), it.operation, it.error), line));
+            let of_errors = summary::of_alike(errors);
+            for (at, statement) in of_waits.into_iter().chain(of_errors).chain(lines) {
                 self.insert_story_line(StoryLine::new(at, statement));
             }
             self.story.waits = waits;

@@ -1,7 +1,8 @@
 //! Collects the changes in the cluster during one chapter. Renders them with times for the story, or as net changes for
 //! the digest.
 
-use sorted::Map;
+use plan::Plan;
+use sorted::{Map, Set};
 use trace::{Event, EventKind, Name};
 
 use super::activemq::ActiveMqChanges;
@@ -9,6 +10,7 @@ use super::kafka::KafkaChanges;
 use super::program::ProgramChanges;
 use super::queue::QueueChanges;
 use super::reasons::BrokerReasons;
+use super::summary;
 use super::timeline::{Collapsible, Step, Timeline, collapse, group_by_burst};
 use crate::fold::ClusterState;
 use crate::fold::queue::PerBroker;
@@ -21,6 +23,17 @@ pub(crate) enum Granularity {
     Timed,
     /// Net changes without anything that depends on the schedule, for the digest.
     Net,
+}
+
+/// The topics or queues that [`Plan::unused_topics`] names.
+#[derive(Clone, Default)]
+pub(crate) struct Unused(Set<Name>);
+
+impl Unused {
+    /// Whether lines of this granularity have the topic or queue. Only the story has the unused ones.
+    pub fn shows(&self, granularity: Granularity, name: Name) -> bool {
+        granularity == Granularity::Timed || !self.0.contains(&name)
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -75,6 +88,12 @@ static QUEUE_BROKERS: PerBroker<QueueBrokerPart> = PerBroker {
 };
 
 impl ChapterChanges {
+    pub fn set_plan(&mut self, plan: &Plan) {
+        let unused = Unused(plan.unused_topics().into_iter().map(Name::new).collect());
+        self.kafka.set_plan(plan, unused.clone());
+        self.queues.unused = unused;
+    }
+
     /// Starts the story and fixes the set of tracked processes. Nodes that first start later were added by a fault or
     /// by the runner, and are left out.
     pub fn begin(&mut self) {
@@ -187,9 +206,9 @@ impl ChapterChanges {
             timeline
                 .render_timed(render)
                 .into_iter()
-                .map(move |(at, verb)| (at, Statement::Change(format!("{name} {verb}"))))
+                .map(move |(at, verb)| (verb.clone(), (at, Statement::Change(format!("{name} {verb}")))))
         });
-        lines.collect()
+        summary::of_alike(lines)
     }
 }
 

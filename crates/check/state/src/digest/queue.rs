@@ -1,19 +1,23 @@
 //! Collects a queue broker's changes during one chapter of the digest, and renders them as lines.
 
 use sorted::{Map, Set};
+use strings::counted;
 use trace::{
     DeadLetter, Detector, Event, EventKind, Name, PublishFailure, QueueType, RemovalReason, StopReason, broker_id,
 };
 
 use crate::describe::queue::removal_label;
-use crate::digest::changes::{Granularity, render_occurrences, render_timeline};
+use crate::digest::changes::{Granularity, Unused, render_occurrences, render_timeline};
+use crate::digest::summary::{self, Counted};
 use crate::digest::timeline::{Step, Timeline};
 use crate::fold::ClusterState;
+use crate::lists::MAX_LISTED;
 use crate::story::Statement;
 
 /// The changes to leaders, connections, messages and clients since the chapter began.
 #[derive(Default)]
 pub(crate) struct QueueChanges {
+    pub unused: Unused,
     metadata: Leadership,
     queues: Map<Name, Leadership>,
     /// The pairs of brokers of which one declared the other down, the lower name first.
@@ -103,37 +107,71 @@ impl QueueChanges {
         }
         lines.extend(render_occurrences(&self.disconnected, granularity, render_disconnections));
         lines.extend(self.metadata.render("metadata store", granularity));
-        lines.extend(self.queues.iter().flat_map(|(name, queue)| queue.render(name.as_str(), granularity)));
+        lines.extend(self.render_leaders(granularity));
         // The story has a close from `BrokerReasons`, with its reason.
         let is_shown =
             |it: &Incident| if is_timed { !matches!(it, Incident::Closed { .. }) } else { !it.depends_on_schedule() };
-        for (incident, (at, count)) in self.incidents.iter().filter(|(it, _)| is_shown(it)) {
-            let mut statement = incident.statement();
-            if is_timed && *count > 1 {
-                statement.add_repeats(&format!(" ({count} in all)"));
-            }
-            lines.push((*at, statement));
-        }
+        let incidents = self.incidents.iter().filter(|(it, _)| is_shown(it));
+        lines.extend(summary::of_incidents(incidents.map(|(it, seen)| (it.statement(), *seen)), is_timed));
         lines
     }
 
-    /// The roles of a fault's target for the heading, such as ` (leads mail)`. The second string has the roles that the
-    /// target won in an election, which depends on the schedule.
+    fn shown_queues(&self, granularity: Granularity) -> Vec<(&Name, &Leadership)> {
+        self.queues.iter().filter(|(name, _)| self.unused.shows(granularity, **name)).collect()
+    }
+
+    /// Lists the changes of the queues' leaders, or counts them if there are many queues.
+    fn render_leaders(&self, granularity: Granularity) -> Vec<(u64, Statement)> {
+        let queues = self.shown_queues(granularity);
+        let lines = queues.iter().flat_map(|(name, queue)| queue.render(name.as_str(), granularity)).collect();
+        if queues.len() <= MAX_LISTED {
+            return lines;
+        }
+        let ends = |queue: &Leadership| match queue.leader.steps() {
+            [first, .., last] => Some((first.value, last.value)),
+            _ => None,
+        };
+        let changes: Vec<LeaderChange> = queues.iter().filter_map(|(_, queue)| ends(queue)).collect();
+        Vec::from_iter(summary::count(&changes, &LEADER_CHANGES).and_then(|text| summary::of_period(text, lines)))
+    }
+
+    /// The roles of a fault's target for the heading, such as ` (leads mail)`. The second string has the roles that only the story
+    /// shows: those for unused queues, and those that the target won in an election, which depends on the schedule.
     pub fn roles(&self, target: Name) -> (String, String) {
-        let label = |by_election: bool| {
-            let has_role = |it: &Leadership| *it.leader.current() == Some(target) && it.was_elected() == by_election;
+        let label = |granularity: Granularity| {
+            let has_role = |it: &Leadership, is_used: bool| {
+                let is_in_digest = is_used && !it.was_elected();
+                *it.leader.current() == Some(target) && is_in_digest == (granularity == Granularity::Net)
+            };
             let mut roles: Vec<String> =
-                has_role(&self.metadata).then(|| "metadata leader".into()).into_iter().collect();
+                has_role(&self.metadata, true).then(|| "metadata leader".into()).into_iter().collect();
+            let shown = self.shown_queues(granularity);
             for (verb, is_classic) in [("leads", false), ("holds", true)] {
-                let queues = self.queues.iter().filter(|(_, it)| has_role(it) && it.is_classic == is_classic);
-                let queues = join(queues.map(|(name, _)| *name));
-                roles.extend((!queues.is_empty()).then(|| format!("{verb} {queues}")));
+                let is_led = |name: Name, it: &Leadership| {
+                    has_role(it, self.unused.shows(Granularity::Net, name)) && it.is_classic == is_classic
+                };
+                let led: Vec<Name> = shown.iter().filter(|(name, it)| is_led(**name, it)).map(|it| *it.0).collect();
+                match led.len() {
+                    0 => {}
+                    count if shown.len() > MAX_LISTED => roles.push(format!("{verb} {}", counted(count, "queue"))),
+                    _ => roles.push(format!("{verb} {}", join(led.into_iter()))),
+                }
             }
             if roles.is_empty() { String::new() } else { format!(" ({})", roles.join(", ")) }
         };
-        (label(false), label(true))
+        (label(Granularity::Net), label(Granularity::Timed))
     }
 }
+
+/// A queue's leader before its changes, and after them.
+type LeaderChange = (Option<Name>, Option<Name>);
+
+const LEADER_CHANGES: [Counted<LeaderChange>; 4] = [
+    (|(old, new)| old.is_some() && new.is_some() && old != new, "leader moves", "leaders move"),
+    (|(old, new)| old.is_some() && new.is_none(), "queue loses its leader", "queues lose their leader"),
+    (|(old, new)| old.is_none() && new.is_some(), "queue gets a leader", "queues get a leader"),
+    (|(old, new)| old.is_some() && old == new, "queue gets the same leader again", "queues get the same leader again"),
+];
 
 impl Leadership {
     fn set(&mut self, at: u64, leader: Option<Name>) {

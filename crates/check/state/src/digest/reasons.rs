@@ -4,6 +4,7 @@
 use sorted::Map;
 use trace::{Event, EventKind, Name, broker_id};
 
+use super::summary;
 use crate::story::Statement;
 
 /// The lines of one chapter, by their subject and their setting or error.
@@ -48,11 +49,11 @@ impl BrokerReasons {
     }
 
     /// The chapter's lines with their times.
-    pub fn render(&self) -> impl Iterator<Item = (u64, Statement)> {
-        self.0.iter().map(|((subject, _), Occurrences { at, text, count })| match count {
-            1 => (*at, Statement::change_of(subject, text)),
-            _ => (*at, Statement::change_of(subject, format!("{text}, {count} times"))),
-        })
+    pub fn render(&self) -> Vec<(u64, Statement)> {
+        summary::of_alike(self.0.iter().map(|((subject, key), Occurrences { at, text, count })| match count {
+            1 => (key, (*at, Statement::change_of(subject, text))),
+            _ => (key, (*at, Statement::change_of(subject, format!("{text}, {count} times")))),
+        }))
     }
 }
 

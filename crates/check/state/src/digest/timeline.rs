@@ -1,5 +1,7 @@
 //! Records how a value changes during a chapter, and groups changes that are close in time into bursts.
 
+use std::ops::RangeInclusive;
+
 use crate::story::{Statement, UNCHANGED};
 
 /// Changes within this window form a burst and share a line, such as an election and its immediate effects.
@@ -77,6 +79,13 @@ impl<T: PartialEq> Timeline<T> {
         &self.0
     }
 
+    /// The steps within a period, after the value that precedes it.
+    pub fn within(&self, period: &RangeInclusive<u64>) -> &[Step<T>] {
+        let changes = &self.0[1..];
+        let from = changes.partition_point(|step| step.at < *period.start());
+        &self.0[from..=changes.partition_point(|step| step.at <= *period.end())]
+    }
+
     /// Splits the steps into bursts, each with its start time. Each slice begins with the value before the burst.
     pub fn bursts(&self) -> Vec<(u64, &[Step<T>])> {
         let mut bursts = Vec::new();
@@ -110,6 +119,13 @@ pub(crate) fn collapse<L: Collapsible>(parts: Vec<(u64, L)>, summary: impl FnOnc
     let mut summary = summary().unwrap_or_else(L::unchanged);
     summary.add_repeats(&format!(" ({} in all, the last at {:.3}s)", parts.len(), *last as f64 / 1e9));
     vec![(*first, summary)]
+}
+
+/// The periods in which some of the timelines changes at least once in each burst.
+pub(crate) fn busy_periods<'a, T: 'a>(timelines: impl Iterator<Item = &'a Timeline<T>>) -> Vec<RangeInclusive<u64>> {
+    let mut times: Vec<u64> = timelines.flat_map(|timeline| &timeline.0[1..]).map(|step| step.at).collect();
+    sorted::sort(&mut times);
+    times.chunk_by(|one, next| is_same_burst(*one, *next)).map(|times| times[0]..=times[times.len() - 1]).collect()
 }
 
 /// Sorts items by time and groups them into bursts.

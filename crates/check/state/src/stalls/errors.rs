@@ -65,7 +65,7 @@ impl Errors {
         Some(error.error)
     }
 
-    pub fn render(&self, plan: &Plan) -> Vec<(u64, Statement)> {
+    pub fn render(&self, plan: &Plan) -> Vec<(ClientError, (u64, Statement))> {
         let all = self.0.iter().flat_map(|(error, all)| all.iter().map(move |series| (error, series)));
         let line = |(error, Series { from, to, count }): (&ClientError, &Series)| {
             let is_repeated = *count >= MIN_REPEATS && to - from >= MIN_STALL_NS;
@@ -80,7 +80,8 @@ impl Errors {
                 Operation::Fatal => format!("gives up{times} at"),
                 Operation::RefusedWrite | Operation::Commit => return None,
             };
-            Some((*from, Statement::change_of(error.subject, format!("{text} {}", settings::explain(plan, error)))))
+            let statement = Statement::change_of(error.subject, format!("{text} {}", settings::explain(plan, error)));
+            Some((*error, (*from, statement)))
         };
         all.filter_map(line).collect()
     }

@@ -5,8 +5,8 @@ use sorted::{Map, Set};
 use trace::Name;
 
 use super::{Key, SECOND, Stall, Work, settings};
+use crate::lists::MAX_LISTED;
 use crate::story::Wait;
-use crate::text::MAX_LISTED;
 
 /// The stalls that one line of the story has: those of a topic's partitions, and of a service's nodes.
 pub(super) struct Line {

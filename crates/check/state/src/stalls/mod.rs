@@ -197,7 +197,9 @@ impl Key {
 pub(crate) struct Findings {
     pub waits: Vec<Wait>,
     pub short_waits: Vec<Wait>,
-    /// The lines about errors and exhausted resources, with their times in nanoseconds.
+    /// The lines about errors, with their times in nanoseconds.
+    pub errors: Vec<(ClientError, (u64, Statement))>,
+    /// The lines about exhausted resources and slow starts, likewise.
     pub lines: Vec<(u64, Statement)>,
 }
 
@@ -370,14 +372,14 @@ impl Stalls {
         let short_waits =
             lines::group(short).iter().take(MAX_SHORT_WAITS).map(|it| it.to_wait(&self.plan, None)).collect();
         waits.extend(self.rates.finish(&self.plan));
-        let mut lines = self.errors.render(&self.plan);
-        lines.extend(self.exhaustion.finish(self.next_sample));
+        let errors = self.errors.render(&self.plan);
+        let mut lines = Vec::from_iter(self.exhaustion.finish(self.next_sample));
         for ((started_at, node), loaded_at) in self.slow_starts {
             let seconds = (loaded_at - started_at) / SECOND;
             let predicate = format!("reads its unflushed logs for {seconds} s, because it was not shut down cleanly");
             lines.push((started_at, Statement::Sentence { subject: node.to_string(), predicate }));
         }
-        Findings { waits, short_waits, lines }
+        Findings { waits, short_waits, errors, lines }
     }
 }
 

@@ -86,9 +86,6 @@ pub struct FateSummary {
     pub total: u64,
     /// The explanation, with the responsible setting.
     pub cause: Option<String>,
-    /// The line that the run's record has for that explanation.
-    #[serde(default)]
-    pub line: String,
 }
 
 /// The settings that a wait on this kind of broker can name. A test changes each of them.

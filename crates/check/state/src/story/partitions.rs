@@ -15,8 +15,6 @@ pub struct PartitionSet {
     pub label: String,
     /// The first topic, unless the label only counts its partitions.
     pub first_listed_topic: Option<String>,
-    /// The number of topics.
-    pub topic_count: usize,
 }
 
 /// The change of a partition during a burst or a chapter.

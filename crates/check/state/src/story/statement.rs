@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{PartitionChange, PartitionSet};
+use super::{PartitionChange, PartitionSet, StoryLine};
 
 /// The content of one line of the story. `Display` writes [`Statement::text`] and then [`Statement::detail`].
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -60,6 +60,13 @@ pub enum Statement {
         new: Option<String>,
         /// A suffix with the number of changes, if the line stands for many.
         repeats: String,
+    },
+    /// Many changes, counted. The terminal's `--verbose` and a click in the app show them.
+    Summary {
+        /// For example `167 leaders move; 16 partitions fall below min ISR`.
+        text: String,
+        /// The changes, in time order.
+        details: Vec<StoryLine>,
     },
     /// A warning about a program.
     ProgramWarning {
@@ -138,7 +145,7 @@ impl Statement {
                 format!("settle: only {} healed, other faults stay", nodes.join(", "))
             }
             Statement::FinalChecks => "checks at the end".to_owned(),
-            Statement::Change(text) => text.clone(),
+            Statement::Change(text) | Statement::Summary { text, .. } => text.clone(),
             Statement::ChangeOf { subject, text } => format!("{subject}  {text}"),
             Statement::Sentence { subject, predicate } => format!("{subject} {predicate}"),
             Statement::Partitions { partitions, change, repeats } => format!("{}  {change}{repeats}", partitions.label),
@@ -164,6 +171,19 @@ impl Statement {
         }
     }
 
+    /// The lines that a summary stands for. Empty for any other statement.
+    pub fn details(&self) -> &[StoryLine] {
+        match self {
+            Statement::Summary { details, .. } => details,
+            _ => &[],
+        }
+    }
+
+    /// The statement itself, and those that it stands for.
+    pub fn with_details(&self) -> impl Iterator<Item = &Statement> {
+        std::iter::once(self).chain(self.details().iter().map(|line| &line.statement))
+    }
+
     pub(crate) fn change_of(subject: impl fmt::Display, text: impl Into<String>) -> Statement {
         Statement::ChangeOf { subject: subject.to_string(), text: text.into() }
     }
@@ -172,6 +192,7 @@ impl Statement {
     pub(crate) fn add_repeats(&mut self, suffix: &str) {
         match self {
             Statement::Change(end)
+            | Statement::Summary { text: end, .. }
             | Statement::ChangeOf { text: end, .. }
             | Statement::Sentence { predicate: end, .. }
             | Statement::Partitions { repeats: end, .. }

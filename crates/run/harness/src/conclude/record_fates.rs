@@ -27,21 +27,16 @@ pub(crate) fn summaries(rows: &[FateRow]) -> Vec<FateSummary> {
         // Nobody misses the messages that wait in a queue without a consumer.
         let is_harm = |fate: Fate| fate.is_missed() && (fate != Fate::Unread || !row.readers.is_empty());
         for (fate, count) in row.counts.iter().filter(|(fate, _)| is_harm(**fate) || **fate == Fate::ProcessedAgain) {
-            let mut summary = FateSummary {
+            let causes = row.causes.iter().filter(|cause| cause.fate == *fate);
+            summaries.push(FateSummary {
                 reader: row.reader.to_string(),
                 place: row.topic.to_string(),
                 fate: fate.label().to_owned(),
                 is_missed: fate.is_missed(),
                 count: *count,
                 total: row.acked,
-                ..FateSummary::default()
-            };
-            let causes = row.causes.iter().filter(|cause| cause.fate == *fate);
-            if let Some(cause) = causes.max_by_key(|cause| cause.count) {
-                summary.cause = Some(cause.why.clone());
-                summary.line = cause.line();
-            }
-            summaries.push(summary);
+                cause: causes.max_by_key(|cause| cause.count).map(|cause| cause.why.clone()),
+            });
         }
     }
     summaries
@@ -74,12 +69,12 @@ pub(crate) fn digest(rows: &[FateRow]) -> Vec<ClosingLine> {
         for fate in row.counts.keys().filter(|fate| is_notable(**fate)) {
             let mut causes = row.causes.iter().filter(|cause| cause.fate == *fate).peekable();
             if causes.peek().is_none() {
-                lines.push(line(format!("{topic:<8} some {} ({})", fate.label(), row.reader)));
+                lines.push((*fate, line(format!("{topic:<8} some {} ({})", fate.label(), row.reader))));
             }
-            lines.extend(causes.map(|cause| line(format!("{topic:<8} some {}: {}", fate.label(), cause.why))));
+            lines.extend(causes.map(|cause| (*fate, line(format!("{topic:<8} some {}: {}", fate.label(), cause.why)))));
         }
     }
-    lines
+    state::fold_alike(lines, |alike| ClosingLine::Result(state::and_more(alike[0].text(), alike.len())))
 }
 
 /// Renders the table of fates: one line per topic and reader, and one per cause.

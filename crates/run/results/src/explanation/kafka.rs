@@ -54,7 +54,8 @@ fn describe_copies(plan: &Plan, story: &Story, violation: &ViolationRecord) -> S
         }
         _ => false,
     };
-    let had_single_isr = story.chapters.iter().flat_map(|chapter| &chapter.lines).any(|line| is_alone(&line.statement));
+    let lines = story.chapters.iter().flat_map(|chapter| &chapter.lines);
+    let had_single_isr = lines.flat_map(|line| line.statement.with_details()).any(is_alone);
     match plan.topics().iter().find(|topic| place_of(violation) == Some(&topic.name)) {
         Some(topic) if topic.replication == 1 => {
             format!("{} has replication = 1, so one broker had the records", topic.name)

@@ -26,29 +26,20 @@ pub(crate) struct Line {
     pub text: String,
     /// The index in `text` from which on it stays in one row, as the lists of replicas do.
     pub unbroken_from: Option<usize>,
-    /// `None` unless the line may be folded with its neighbours.
-    foldable: Option<Foldable>,
+    /// The lines that a line of counts stands for.
+    details: Vec<String>,
 }
 
 impl Line {
     fn new(at: u64, kind: Kind, text: String) -> Line {
-        Line { at, kind, text, unbroken_from: None, foldable: None }
+        Line { at, kind, text, unbroken_from: None, details: Vec::new() }
     }
-}
-
-/// The content of a line about the partitions of one topic.
-#[derive(Clone, Copy, Debug, Default)]
-struct Foldable {
-    changes_leader: bool,
-    changes_isr: bool,
 }
 
 /// The story of a trace in one language.
 pub(crate) struct Narrative {
     /// The lines in time order.
     pub lines: Vec<Line>,
-    /// The lines that each line of counts stands for, by its index.
-    details: BTreeMap<usize, Vec<String>>,
     /// The indexes of the lines of counts that show their details.
     expanded: RefCell<BTreeSet<usize>>,
     /// The index of each moment's first line.
@@ -65,28 +56,21 @@ impl Narrative {
         let plain = story.iter().map(|line| plain_line(line, &mut faults));
         let mut lines: Vec<Line> = opening(model).chain(plain).collect();
         lines.sort_by_key(|line| line.at);
-        let (lines, details) = fold_partitions(lines);
         let mut starts: Vec<usize> = (0..lines.len()).collect();
         starts.dedup_by(|line, first| lines[*line].at - lines[*first].at < MOMENT_LENGTH);
-        Narrative {
-            pace: pace(model, &lines),
-            lines,
-            details,
-            starts,
-            expanded: RefCell::default(),
-            tops: RefCell::default(),
-        }
+        Narrative { pace: pace(model, &lines), lines, starts, expanded: RefCell::default(), tops: RefCell::default() }
     }
 
     /// A line as the story's panel shows it.
     pub fn shown(&self, index: usize) -> Cow<'_, Line> {
         let line = &self.lines[index];
-        let text = match self.details.get(&index) {
-            None => return Cow::Borrowed(line),
-            Some(details) if self.expanded.borrow().contains(&index) => {
-                format!("\u{25be} {}\n{}", line.text, details.join("\n"))
-            }
-            Some(_) => format!("\u{25b8} {}", line.text),
+        if line.details.is_empty() {
+            return Cow::Borrowed(line);
+        }
+        let text = if self.expanded.borrow().contains(&index) {
+            format!("\u{25be} {}\n{}", line.text, line.details.join("\n"))
+        } else {
+            format!("\u{25b8} {}", line.text)
         };
         Cow::Owned(Line::new(line.at, line.kind, text))
     }
@@ -94,7 +78,7 @@ impl Narrative {
     /// Shows or hides the details of a line, if it has any.
     pub fn toggle(&self, index: usize) {
         let mut expanded = self.expanded.borrow_mut();
-        if self.details.contains_key(&index) && !expanded.remove(&index) {
+        if !self.lines[index].details.is_empty() && !expanded.remove(&index) {
             expanded.insert(index);
         }
         self.tops.borrow_mut().1.clear();
@@ -111,42 +95,6 @@ impl Narrative {
     pub fn begins_moment(&self, line: usize) -> bool {
         self.starts.binary_search(&line).is_ok()
     }
-}
-
-/// Replaces each long run of lines about partitions by one with their counts. Also returns the replaced lines.
-fn fold_partitions(lines: Vec<Line>) -> (Vec<Line>, BTreeMap<usize, Vec<String>>) {
-    /// More lines than this are folded, if each follows the last within [`FOLD_GAP`] ns.
-    const MAX_LINES: usize = 4;
-    const FOLD_GAP: u64 = 1_000_000_000;
-    let is_same_run =
-        |one: &Line, next: &Line| one.foldable.is_some() && next.foldable.is_some() && next.at - one.at <= FOLD_GAP;
-    let mut folded = Vec::new();
-    let mut details = BTreeMap::new();
-    for run in lines.chunk_by(is_same_run) {
-        if run.len() <= MAX_LINES {
-            folded.extend_from_slice(run);
-            continue;
-        }
-        details.insert(folded.len(), run.iter().map(|line| line.text.clone()).collect());
-        folded.push(Line::new(run[0].at, Kind::Change, count_changes(run)));
-    }
-    (folded, details)
-}
-
-/// For example `5 changes to partitions: 2 of leaders, 5 of in-sync replicas`.
-fn count_changes(run: &[Line]) -> String {
-    let changes = run.iter().filter_map(|line| line.foldable);
-    let of_leaders = changes.clone().filter(|change| change.changes_leader).count();
-    let of_isrs = changes.filter(|change| change.changes_isr).count();
-    let mut counts = Vec::new();
-    if of_leaders > 0 {
-        counts.push(format!("{of_leaders} of leaders"));
-    }
-    if of_isrs > 0 {
-        counts.push(format!("{of_isrs} of in-sync replicas"));
-    }
-    let total = format!("{} changes to partitions", run.len());
-    if counts.is_empty() { total } else { format!("{total}: {}", counts.join(", ")) }
 }
 
 /// The lines for the time before the first fault.
@@ -186,32 +134,13 @@ fn plain_line(line: &StoryLine, faults: &mut BTreeMap<usize, String>) -> Line {
         Statement::Partitions { partitions, change, repeats } => {
             let mut plain = partitions_line(line.at, &partitions.label, change);
             plain.text += repeats;
-            plain.foldable = foldable(statement);
             return plain;
         }
         _ if kind == Kind::Change => statement.to_string().replace(" -> ", " \u{2192} "),
         _ => statement.to_string(),
     };
-    Line { foldable: foldable(statement), ..Line::new(line.at, kind, text) }
-}
-
-/// The content of a statement about the partitions of one topic, or about a queue of a virtual host.
-fn foldable(statement: &Statement) -> Option<Foldable> {
-    let is_qualified = |name: &str| name.contains('/') && !name.contains(' ');
-    match statement {
-        Statement::Partitions { partitions, change, .. } => {
-            if partitions.topic_count > 1 || partitions.first_listed_topic.is_none() {
-                return None;
-            }
-            let PartitionChange::Updated { leader, isr, .. } = change else { return Some(Foldable::default()) };
-            Some(Foldable { changes_leader: leader.is_some(), changes_isr: isr.is_some() })
-        }
-        Statement::QueueLeader { subject, .. } if is_qualified(subject) => {
-            Some(Foldable { changes_leader: true, changes_isr: false })
-        }
-        Statement::ChangeOf { subject, .. } if is_qualified(subject) => Some(Foldable::default()),
-        _ => None,
-    }
+    let details = statement.details().iter().map(|detail| plain_line(detail, faults).text).collect();
+    Line { details, ..Line::new(line.at, kind, text) }
 }
 
 /// Spells out the leaders and the ISR of a change.
@@ -267,15 +196,11 @@ mod tests {
     }
 
     #[test]
-    fn five_lines_about_partitions_become_one_with_their_counts_and_four_stay() {
-        let line = |index| Line {
-            foldable: Some(Foldable { changes_leader: index < 2, changes_isr: true }),
-            ..Line::new(0, Kind::Change, format!("line {index}"))
-        };
-        assert_eq!(fold_partitions((0..4).map(line).collect()).0.len(), 4);
-        let (lines, details) = fold_partitions((0..5).map(line).collect());
-        assert_eq!(lines[0].text, "5 changes to partitions: 2 of leaders, 5 of in-sync replicas");
-        assert_eq!((lines.len(), details[&0].len()), (1, 5));
+    fn a_line_of_counts_has_its_details_in_plain_words() {
+        let details = vec![StoryLine::new(0, Statement::Change("leader 1 -> 2".into()))];
+        let summary = StoryLine::new(0, Statement::Summary { text: "1 leader moves".into(), details });
+        let line = plain_line(&summary, &mut BTreeMap::new());
+        assert_eq!((line.text.as_str(), line.details), ("1 leader moves", vec!["leader 1 \u{2192} 2".to_owned()]));
     }
 
     #[test]

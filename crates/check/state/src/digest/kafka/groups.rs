@@ -3,6 +3,9 @@
 use sorted::Set;
 use trace::Name;
 
+use crate::digest::changes::Granularity;
+use crate::digest::summary::{self, Counted};
+use crate::digest::timeline::Step;
 use crate::fold::kafka::ConsumerGroup;
 
 /// The parts of a group that the digest compares.
@@ -46,4 +49,24 @@ pub(super) fn render_change(summaries: &[&Option<GroupSummary>]) -> Option<Strin
         parts.push("rebalanced".to_owned());
     }
     (!parts.is_empty()).then(|| parts.join("; "))
+}
+
+/// Describes the changes of many groups. The digest has no counts, since the schedule decides which members time out.
+pub(super) fn count_changes(histories: &[&[Step<Option<GroupSummary>>]], granularity: Granularity) -> Option<String> {
+    type History<'a> = &'a [Step<Option<GroupSummary>>];
+    fn has_changed<T: PartialEq>(history: History<'_>, part: fn(&GroupSummary) -> T) -> bool {
+        let parts: Vec<T> = history.iter().filter_map(|step| step.value.as_ref()).map(part).collect();
+        parts.windows(2).any(|pair| pair[0] != pair[1])
+    }
+    let kinds: [Counted<History<'_>>; 3] = [
+        (|it| it.len() > 1 && it[0].value.is_none(), "group is created", "groups are created"),
+        (|it| has_changed(it, |it| it.coordinator), "group gets another coordinator", "groups get another coordinator"),
+        (|it| has_changed(it, |it| (it.generations, it.members.clone())), "group rebalances", "groups rebalance"),
+    ];
+    if granularity == Granularity::Timed {
+        return summary::count(histories, &kinds);
+    }
+    let seen = kinds.iter().filter(|(applies, ..)| histories.iter().any(applies));
+    let parts: Vec<String> = seen.map(|(.., plural)| format!("some {plural}")).collect();
+    if parts.is_empty() { None } else { Some(parts.join("; ")) }
 }

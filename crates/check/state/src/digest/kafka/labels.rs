@@ -4,8 +4,8 @@ use sorted::{Map, Set};
 use trace::{Name, Partition};
 
 use crate::fold::kafka::is_internal;
+use crate::lists::{LISTED_WHEN_TRUNCATED, MAX_LISTED};
 use crate::story::PartitionSet;
-use crate::text::{LISTED_WHEN_TRUNCATED, MAX_LISTED};
 
 /// The number of partitions of each topic.
 pub(super) struct PartitionCounts(Map<Name, usize>);
@@ -22,6 +22,32 @@ impl PartitionCounts {
         self.0.get(&topic).copied().unwrap_or(0)
     }
 
+    /// Whether the user topics have so few partitions that a line can list them.
+    pub fn is_small(&self) -> bool {
+        self.user_partitions() <= MAX_LISTED
+    }
+
+    fn user_partitions(&self) -> usize {
+        self.0.iter().filter(|(topic, _)| !is_internal(**topic)).map(|(_, size)| size).sum()
+    }
+
+    /// The [`PartitionCounts::label`] in a small cluster. Otherwise a count, such as `167 of 1000 partitions`.
+    pub fn label_or_count(&self, partitions: &[Partition]) -> String {
+        if self.is_small() {
+            return self.label(partitions);
+        }
+        let (internal, user): (Vec<Partition>, Vec<Partition>) =
+            partitions.iter().partition(|it| is_internal(it.topic));
+        let mut parts = Vec::new();
+        if !user.is_empty() {
+            parts.push(format!("{} of {} partitions", Set::from_iter(user).len(), self.user_partitions()));
+        }
+        if !internal.is_empty() {
+            parts.push(self.label(&internal));
+        }
+        parts.join(", ")
+    }
+
     /// The subject of a line about these distinct partitions, which are of user topics or the only one of theirs.
     pub fn set_of(&self, partitions: &[Partition]) -> PartitionSet {
         let topics: Set<Name> = partitions.iter().map(|partition| partition.topic).collect();
@@ -32,7 +58,6 @@ impl PartitionCounts {
         PartitionSet {
             label: self.label(partitions),
             first_listed_topic: topics.iter().next().filter(is_listed).map(Name::to_string),
-            topic_count: topics.len(),
         }
     }
 

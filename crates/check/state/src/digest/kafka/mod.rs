@@ -1,17 +1,23 @@
 //! Collects Kafka's changes during one chapter of the digest, and renders them as lines.
 
+mod counts;
 mod groups;
 mod labels;
 mod render;
 
+use std::ops::RangeInclusive;
+
+use plan::Plan;
 use sorted::{Map, Set};
 use trace::{BrokerList, Event, EventKind, Name, Partition, ShareOutcome, TransactionState, broker_id, broker_name};
 
 use self::groups::GroupSummary;
-use crate::digest::changes::{Granularity, join_with_counts, render_occurrences, render_timeline};
-use crate::digest::timeline::{Collapsible, Step, Timeline, collapse, group_by_burst, is_same_burst};
+use crate::digest::changes::{Granularity, Unused, join_with_counts, render_occurrences, render_timeline};
+use crate::digest::summary;
+use crate::digest::timeline::{Collapsible, Step, Timeline, busy_periods, collapse, group_by_burst, is_same_burst};
 use crate::fold::ClusterState;
 use crate::fold::kafka::{ZxidFilter, gives_up, group_of, is_internal, zxid_of};
+use crate::lists::MAX_ALIKE;
 use crate::story::{PartitionChange, Statement};
 use labels::PartitionCounts;
 use render::{Controller, LeaderAndIsr};
@@ -22,6 +28,9 @@ const LONG_TRANSACTION_NS: u64 = 9_000_000_000;
 /// The changes to ZooKeeper, the controller, partitions, groups and transactions since the chapter began.
 #[derive(Default)]
 pub(crate) struct KafkaChanges {
+    unused: Unused,
+    /// The `min.insync.replicas` of each topic for which no fault changes it.
+    min_isrs: Map<Name, usize>,
     zxid_filter: ZxidFilter,
     /// Whether several brokers raced for `/controller` when the current controller won.
     controller_won_race: bool,
@@ -40,9 +49,21 @@ pub(crate) struct KafkaChanges {
     shares: Map<(Name, &'static str), Vec<(u64, Partition)>>,
     /// Transactions that were aborted after blocking `read_committed` consumers for a long time.
     aborted: Vec<(u64, Name)>,
-    /// The rendered steps of each partition's reassignment.
-    reassignments: Map<Partition, Vec<(u64, Statement)>>,
+    /// The steps of each partition's reassignment.
+    reassignments: Map<Partition, Vec<Move>>,
 }
+
+/// The start or the end of a partition's reassignment.
+struct Move {
+    at: u64,
+    is_complete: bool,
+    statement: Statement,
+}
+
+const MOVES: [summary::Counted<bool>; 2] = [
+    (|is_complete| !is_complete, "reassignment begins", "reassignments begin"),
+    (|is_complete| *is_complete, "reassignment is complete", "reassignments are complete"),
+];
 
 /// The change of one partition, before it shares a line with others.
 #[derive(PartialEq)]
@@ -68,6 +89,18 @@ impl Collapsible for ChangeOfPartition {
 }
 
 impl KafkaChanges {
+    pub fn set_plan(&mut self, plan: &Plan, unused: Unused) {
+        self.unused = unused;
+        for topic in plan.topics() {
+            let versions = plan.versions(topic);
+            let values = versions.map(|it| it.effective_config(plan.machines()).integer("min.insync.replicas"));
+            let values: Vec<i64> = values.collect();
+            if values.iter().all(|value| *value == values[0]) {
+                self.min_isrs.insert(Name::new(&topic.name), values[0] as usize);
+            }
+        }
+    }
+
     /// Records an event that `state` already reflects.
     pub fn observe(&mut self, event: &Event, state: &ClusterState) {
         if zxid_of(&event.kind).is_some_and(|zxid| !self.zxid_filter.accept(zxid, event.node)) {
@@ -112,9 +145,9 @@ impl KafkaChanges {
                 let target = BrokerList::new(replicas.iter().filter(|id| !removing.contains(*id)));
                 let is_complete = adding.is_empty() && removing.is_empty();
                 let verb = if is_complete { "is on brokers" } else { "is being moved to brokers" };
-                let step =
+                let statement =
                     Statement::Sentence { subject: partition.to_string(), predicate: format!("{verb} {target}") };
-                self.reassignments.entry(*partition).or_default().push((at, step));
+                self.reassignments.entry(*partition).or_default().push(Move { at, is_complete, statement });
             }
             EventKind::ShareRecordsSettled { group, partition, outcome, .. } => {
                 let expired = (*outcome == ShareOutcome::LockExpired).then_some("locks expired");
@@ -168,7 +201,7 @@ impl KafkaChanges {
 
     /// The chapter's lines with their times, ordered by kind of change. User topics come before internal topics.
     pub fn render(&self, granularity: Granularity, state: &ClusterState) -> Vec<(u64, Statement)> {
-        let sizes = PartitionCounts::of(self.partitions.keys());
+        let sizes = PartitionCounts::of(self.partitions.keys().filter(|it| self.unused.shows(granularity, it.topic)));
         let mut lines = Vec::new();
         lines.extend(render_occurrences(&self.expired, granularity, |brokers| {
             Statement::Change(format!("ZooKeeper session expired: {}", join_with_counts(brokers)))
@@ -187,28 +220,22 @@ impl KafkaChanges {
         lines.extend(render_timeline(&self.controller, granularity, |history| {
             render::controller(history, was_race).map(Statement::Change)
         }));
-        lines.extend(self.render_user_partitions(granularity, &sizes));
+        let listed = self.render_user_partitions(granularity, &sizes);
+        lines.extend(if sizes.is_small() { listed } else { self.count_user_partitions(granularity, listed) });
         lines.extend(self.render_internal_topics(granularity, &sizes));
-        for steps in self.reassignments.values() {
-            let skipped = if granularity == Granularity::Net { steps.len().saturating_sub(1) } else { 0 };
-            lines.extend(steps[skipped..].iter().cloned());
-        }
+        lines.extend(self.render_reassignments(granularity, &sizes));
         for (broker, partitions) in &self.truncated {
-            lines.extend(render_occurrences(partitions, granularity, |it| {
-                Statement::Change(format!("{broker} truncated {}", sizes.label(it)))
-            }));
+            lines.extend(self.render_logs(&format!("{broker} truncated"), partitions, granularity, &sizes));
         }
-        for (name, group) in &self.groups {
-            lines.extend(render_timeline(group, granularity, |history| {
-                let history: Vec<&Option<GroupSummary>> = history.iter().map(|step| &step.value).collect();
-                Some(Statement::change_of(format!("group {name}"), groups::render_change(&history)?))
-            }));
-        }
+        lines.extend(self.render_groups(granularity));
         for ((group, change), partitions) in &self.shares {
             lines.extend(render_occurrences(partitions, granularity, |it| {
                 // The partition of a record depends on the schedule, so the digest names none.
-                let place =
-                    if granularity == Granularity::Net { String::new() } else { format!(" in {}", sizes.label(it)) };
+                let place = if granularity == Granularity::Net {
+                    String::new()
+                } else {
+                    format!(" in {}", sizes.label_or_count(it))
+                };
                 Statement::change_of(format!("group {group}"), format!("{change}{place}"))
             }));
         }
@@ -219,9 +246,7 @@ impl KafkaChanges {
             ))
         }));
         // The log cleaner runs continually, so one line per chapter is enough.
-        let cleaned = render_occurrences(&self.cleaned, granularity, |it| {
-            Statement::Change(format!("cleaned {}", sizes.label(it)))
-        });
+        let cleaned = self.render_logs("cleaned", &self.cleaned, granularity, &sizes);
         lines.extend(cleaned.into_iter().take(1));
         lines
     }
@@ -235,7 +260,7 @@ impl KafkaChanges {
     /// Renders the partitions of user topics. Partitions with the same change in the same burst share a line.
     fn render_user_partitions(&self, granularity: Granularity, sizes: &PartitionCounts) -> Vec<(u64, Statement)> {
         let mut lines: Vec<(u64, ChangeOfPartition, Vec<Partition>)> = Vec::new();
-        for (partition, timeline) in self.partitions.iter().filter(|(partition, _)| !is_internal(partition.topic)) {
+        for (partition, timeline) in self.user_partitions(granularity) {
             let change_in = |history: &[Step<_>]| render::partition(history).map(ChangeOfPartition::new);
             for (at, change) in render_timeline(timeline, granularity, change_in) {
                 let is_same_change = |(first, other, _): &&mut (u64, ChangeOfPartition, Vec<Partition>)| {
@@ -256,6 +281,84 @@ impl KafkaChanges {
                 (at, Statement::Partitions { partitions: sizes.set_of(&partitions), change, repeats })
             })
             .collect()
+    }
+
+    /// Replaces the `listed` lines about user topics by their counts, with a line for each period in which they keep changing.
+    fn count_user_partitions(&self, granularity: Granularity, listed: Vec<(u64, Statement)>) -> Vec<(u64, Statement)> {
+        let count = |period: RangeInclusive<u64>| {
+            let changes = self.user_partitions(granularity).map(|(partition, timeline)| {
+                counts::Change::of(timeline.within(&period), self.min_isrs.get(&partition.topic).copied().unwrap_or(0))
+            });
+            let text = counts::describe(&Vec::from_iter(changes))?;
+            let details = listed.iter().filter(|(at, _)| period.contains(at)).cloned().collect();
+            // A partition that changes very often has one line for the whole chapter, at its first change.
+            summary::of_period(text.clone(), details).or(Some((*period.start(), Statement::Change(text))))
+        };
+        if granularity == Granularity::Net {
+            return Vec::from_iter(count(0..=u64::MAX));
+        }
+        let periods = busy_periods(self.user_partitions(granularity).map(|(_, timeline)| timeline));
+        if periods.len() > MAX_ALIKE {
+            return Vec::from_iter(count(0..=u64::MAX));
+        }
+        periods.into_iter().filter_map(count).collect()
+    }
+
+    fn user_partitions(
+        &self,
+        granularity: Granularity,
+    ) -> impl Iterator<Item = (&Partition, &Timeline<Option<LeaderAndIsr>>)> {
+        self.partitions.iter().filter(move |(it, _)| !is_internal(it.topic) && self.unused.shows(granularity, it.topic))
+    }
+
+    fn render_reassignments(&self, granularity: Granularity, sizes: &PartitionCounts) -> Vec<(u64, Statement)> {
+        let mut moves: Vec<&Move> = Vec::new();
+        for (_, steps) in self.reassignments.iter().filter(|(it, _)| self.unused.shows(granularity, it.topic)) {
+            let skipped = if granularity == Granularity::Net { steps.len().saturating_sub(1) } else { 0 };
+            moves.extend(&steps[skipped..]);
+        }
+        let time = |step: &Move| if granularity == Granularity::Net { 0 } else { step.at };
+        let lines = moves.iter().map(|step| (time(step), step.statement.clone())).collect();
+        if sizes.is_small() || moves.len() <= MAX_ALIKE {
+            return lines;
+        }
+        let text = summary::count(&Vec::from_iter(moves.iter().map(|step| step.is_complete)), &MOVES);
+        Vec::from_iter(text.and_then(|text| summary::of_period(text, lines)))
+    }
+
+    /// Renders the lines that begin with `action`, and end with the partitions whose logs it has changed. The digest of a large
+    /// cluster has none, since the schedule decides which logs those are.
+    fn render_logs(
+        &self,
+        action: &str,
+        logs: &[(u64, Partition)],
+        granularity: Granularity,
+        sizes: &PartitionCounts,
+    ) -> Vec<(u64, Statement)> {
+        if granularity == Granularity::Net && !sizes.is_small() {
+            return Vec::new();
+        }
+        let shown = Vec::from_iter(logs.iter().copied().filter(|(_, it)| self.unused.shows(granularity, it.topic)));
+        render_occurrences(&shown, granularity, |it| {
+            let label = if it.len() <= MAX_ALIKE { sizes.label(it) } else { sizes.label_or_count(it) };
+            Statement::Change(format!("{action} {label}"))
+        })
+    }
+
+    /// Lists the changes of the groups, or counts them if there are many groups.
+    fn render_groups(&self, granularity: Granularity) -> Vec<(u64, Statement)> {
+        let mut lines = Vec::new();
+        for (name, group) in &self.groups {
+            lines.extend(render_timeline(group, granularity, |history| {
+                let history: Vec<&Option<GroupSummary>> = history.iter().map(|step| &step.value).collect();
+                Some(Statement::change_of(format!("group {name}"), groups::render_change(&history)?))
+            }));
+        }
+        if self.groups.len() <= MAX_ALIKE {
+            return lines;
+        }
+        let text = groups::count_changes(&Vec::from_iter(self.groups.values().map(Timeline::steps)), granularity);
+        Vec::from_iter(text.and_then(|text| summary::of_period(text, lines)))
     }
 
     /// Renders internal topics, with one line per topic instead of per partition.
@@ -295,7 +398,7 @@ impl KafkaChanges {
     }
 
     /// The roles of a fault's target for the heading, such as ` (controller, leads email/0)`. The second string has the
-    /// role that depends on the schedule.
+    /// role that depends on the schedule, and those for unused topics.
     pub fn roles(&self, target: Name, state: &ClusterState) -> (String, String) {
         let mut roles = Vec::new();
         let mut detail = String::new();
@@ -311,9 +414,14 @@ impl KafkaChanges {
         }
         let id = trace::broker_id(target);
         let led_partitions = state.partitions.iter().filter(|(_, partition)| id.is_some() && partition.leader == id);
-        let led_partitions: Vec<Partition> = led_partitions.map(|(partition, _)| *partition).collect();
-        if !led_partitions.is_empty() {
-            roles.push(format!("leads {}", PartitionCounts::of(state.partitions.keys()).label(&led_partitions)));
+        let is_used = |partition: &&Partition| self.unused.shows(Granularity::Net, partition.topic);
+        let (used, unused): (Vec<Partition>, Vec<Partition>) = led_partitions.map(|(it, _)| it).partition(is_used);
+        if !used.is_empty() {
+            let sizes = PartitionCounts::of(state.partitions.keys().filter(is_used));
+            roles.push(format!("leads {}", sizes.label_or_count(&used)));
+        }
+        if !unused.is_empty() {
+            detail += &format!(" (leads {} of unused topics)", strings::counted(unused.len(), "partition"));
         }
         let roles = if roles.is_empty() { String::new() } else { format!(" ({})", roles.join(", ")) };
         (roles, detail)
