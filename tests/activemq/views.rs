@@ -23,7 +23,9 @@ fn assert_shown(output: &str, texts: &[&str]) {
 fn a_failover_is_shown_in_the_words_of_activemq() {
     let folder = Folder::new("activemq-views");
     let screen = output(&folder, &["run", "activemq/amqp-or-jms", "--variant", "jms", "--out", "run"]);
-    assert_shown(&screen, &["queue  accepted  failed"]);
+    assert_shown(&screen, &["accepted messages"]);
+    let tables = output(&folder, &["run", "activemq/amqp-or-jms", "--variant", "jms", "--out", "run", "--verbose"]);
+    assert_contains(&tables, &["queue  accepted  failed"]);
     let show = |options: &[&str]| output(&folder, &[&["show", "run"], options].concat());
     assert_shown(&show(&["--at", "8s"]), &["primary none; standby broker-2; holder of the store's lock none"]);
     assert_shown(&show(&["--at", "14s"]), &["primary broker-2;", "ActiveMQ.DLQ  queue: 5 ready"]);

@@ -34,8 +34,8 @@ fn a_run_writes_its_directory_and_prints_commands_that_work() {
     for name in ["plan.toml", "verdict.json", "digest.txt", "trace.jsonl.zst"] {
         assert!(folder.0.join("runs/mail/1").join(name).is_file(), "{name} is missing");
     }
-    let explaining = if output_text.contains("\nwhy:") { "why:" } else { "more:" };
-    for label in ["again:", explaining] {
+    let output_text = printed(&assert_exit(&folder.0, &printed_arguments(&output_text, "more:"), 0));
+    for label in ["again:", "why:"].into_iter().filter(|label| *label == "again:" || output_text.contains("\nwhy:")) {
         let repeated = odradek(&folder.0, &printed_arguments(&output_text, label));
         assert!(repeated.status.success(), "{label} {}", printed(&repeated));
     }
@@ -117,7 +117,7 @@ fn a_run_that_cannot_be_set_up_exits_with_status_3() {
 fn a_run_with_a_violation_prints_the_view_and_why_commands() {
     let folder = Folder::new("look");
     let output =
-        odradek(&folder.0, &["run", &file("scenarios/acks-one-loses.toml").display().to_string(), "--seed", "1"]);
+        odradek(&folder.0, &["run", &file("scenarios/acks-one-loses.toml").display().to_string(), "--seed", "1", "-v"]);
     let output_text = String::from_utf8_lossy(&output.stdout).into_owned();
     let run = "runs/acks-one-loses/1";
     assert_eq!(printed_arguments(&output_text, "look:"), ["view", run, "--at", "violation:1", "--focus", "orders/0"]);
@@ -274,7 +274,7 @@ fn a_scenario_may_come_from_standard_input_in_any_unicode_encoding() {
         printed(&output)
     });
     assert!(plans.iter().all(|plan| *plan == plans[0]));
-    let output = odradek_with_stdin(&folder.0, &["run", "-", "--trace", "none"], clean.as_bytes());
+    let output = odradek_with_stdin(&folder.0, &["run", "-", "--trace", "none", "--verbose"], clean.as_bytes());
     let output_text = printed(&output);
     assert_eq!(printed_arguments(&output_text, "again:")[..2], ["run", "runs/mail/1/plan.toml"], "{output_text}");
     assert!(odradek(&folder.0, &printed_arguments(&output_text, "again:")).status.success());

@@ -10,6 +10,7 @@ mod fixes;
 mod folders;
 mod hostile_traces;
 mod input_sizes;
+mod large_results;
 mod links;
 mod originals;
 pub mod outputs;

@@ -30,7 +30,7 @@ fn the_mail_run_fits_50_lines_of_100_columns_and_has_one_verdict() {
     assert!(screen.lines().all(|line| line.chars().count() <= 100), "{screen}");
     assert_eq!(screen.matches("PASS").count(), 1, "{screen}");
     assert!(screen.contains("ISR 1,2,3 -> 1,3"), "{screen}");
-    for detail in ["fingerprint", "p99", "log-matching", "\u{1b}"] {
+    for detail in ["fingerprint", "p99", "log-matching", "duplicates", "again:", "\u{1b}"] {
         assert!(!screen.contains(detail), "{detail}: {screen}");
     }
 }
@@ -38,7 +38,7 @@ fn the_mail_run_fits_50_lines_of_100_columns_and_has_one_verdict() {
 #[test]
 #[ignore = "slow"]
 fn an_expected_loss_appears_in_the_verdict_line_and_the_table_but_not_in_the_json_reason() {
-    let (screen, json) = (run(&["acks-one-loses"]), run(&["acks-one-loses", "--json"]));
+    let (screen, json) = (run(&["acks-one-loses", "--verbose"]), run(&["acks-one-loses", "--json"]));
     let record: serde_json::Value = serde_json::from_str(&json).unwrap();
     let [acked, lost] = ["acked", "lost"].map(|count| record["records"][count].as_u64().unwrap());
     assert_contains(

@@ -152,7 +152,7 @@ fn a_scenario_with_the_topics_of_a_cluster_runs_with_its_settings() {
 #[ignore = "slow"]
 fn a_run_with_files_can_be_repeated_as_printed() {
     let folder = Folder::new("properties-again");
-    let output = with_files(&folder, "run", &["--trace", "none", "--set", "expect.ignored_settings=[]"]);
+    let output = with_files(&folder, "run", &["--trace", "none", "--set", "expect.ignored_settings=[]", "--verbose"]);
     let output_text = text(&output.stdout);
     assert!(output.status.success(), "{output_text}{}", text(&output.stderr));
     let again = output_text.lines().find_map(|line| line.trim().strip_prefix("again:")).expect("a command");

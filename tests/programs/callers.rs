@@ -4,7 +4,7 @@ use std::fs;
 
 use trace::EventKind;
 
-use super::script::{Run, Script, run};
+use super::script::{Run, Script, run, run_verbose};
 use crate::support::{assert_contains, command};
 
 /// A caller of 5 requests a second, for 10 s. Further keys of the caller may follow.
@@ -40,7 +40,7 @@ fn uncertain(run: &Run) -> Vec<String> {
 #[test]
 #[ignore = "slow"]
 fn overlapping_requests_of_all_nodes_are_facts_with_their_responses() {
-    let run = run("caller-plain", "", &format!("{SCENARIO}count = 2"));
+    let run = run_verbose("caller-plain", "", &format!("{SCENARIO}count = 2"));
     run.assert_ends(0, &["browser calls api", "browser 100 0 0 0 0.5 s", "100 inputs, 100 outputs"]);
     assert!(run.facts().contains(&r#"accepted {"id":"o-99","response":{"number":7}}"#.to_owned()));
 }
@@ -49,7 +49,7 @@ fn overlapping_requests_of_all_nodes_are_facts_with_their_responses() {
 fn only_requests_that_were_sent_before_a_crash_are_uncertain() {
     let script =
         Script::new("caller-crash", "", &(SCENARIO.to_owned() + &fault("kind = 'crash'\nnode = 'api'\ndown = '2s'")));
-    let run = script.run();
+    let run = script.run_verbose();
     run.assert_ends(0, &["browser-0 gets no response", "gets 2xx responses again", "browser 37 0 13 0"]);
     assert_eq!(uncertain(&run), [8, 9, 10].map(|n| format!(r#"{{"id":"o-{n}"}}"#)));
 
@@ -64,8 +64,11 @@ fn only_requests_that_were_sent_before_a_crash_are_uncertain() {
 #[test]
 fn retries_repeat_the_same_request_until_a_partition_heals() {
     let partition = fault("kind = 'partition'\nfrom = 'browser'\nto = 'api'\nfor = '2s'");
-    let run =
-        run("caller-retries", "", &format!("{SCENARIO}timeout = '1s'\nretries = 5\nbackoff = '100ms'{partition}"));
+    let run = run_verbose(
+        "caller-retries",
+        "",
+        &format!("{SCENARIO}timeout = '1s'\nretries = 5\nbackoff = '100ms'{partition}"),
+    );
     run.assert_ends(0, &["timed out", "browser 50 0 0", "50 inputs"]);
     assert_eq!(run.facts().iter().filter(|fact| *fact == r#"stored {"id":"o-10"}"#).count(), 2);
     assert!(uncertain(&run).is_empty());
@@ -91,7 +94,7 @@ fn requests_beyond_the_bound_are_left_out_and_those_open_at_the_end_are_uncertai
 #[test]
 #[ignore = "slow"]
 fn a_caller_without_a_2xx_response_proves_nothing() {
-    let run = run("caller-refused", "", &SCENARIO.replace("}/orders", "}/closed"));
+    let run = run_verbose("caller-refused", "", &SCENARIO.replace("}/orders", "}/closed"));
     run.assert_ends(1, &["50 with 403", "proved nothing: caller browser", "50 got status 403 with `Log in first`"]);
 }
 
@@ -111,7 +114,7 @@ fn a_flow_by_a_field_of_the_response_is_judged_although_some_requests_have_none(
 
 #[test]
 fn a_burst_adds_its_requests() {
-    let burst = run("caller-burst", "", &format!("{SCENARIO}bursts = [{{ at = '1s', count = 7 }}]"));
+    let burst = run_verbose("caller-burst", "", &format!("{SCENARIO}bursts = [{{ at = '1s', count = 7 }}]"));
     burst.assert_ends(0, &["browser 57 0 0"]);
 }
 

@@ -2,7 +2,7 @@
 
 use trace::{EventKind, Phase};
 
-use super::script::{Run, run};
+use super::script::{Run, run, run_verbose};
 
 /// An API that is killed once. Further keys may follow.
 const API: &str = "phases = { warmup = '3s', chaos = '4s', settle = '8s', extension = '30s' }
@@ -23,11 +23,13 @@ fn run_api(name: &str, restart: &str, scenario: &str) -> Run {
     run(name, &format!("[ -e started ] && {restart}; touch started; exec ./client http 0.0.0.0 80"), scenario)
 }
 
-/// Runs a program whose first process finishes one input, and whose second runs `restart`.
+/// A program whose first process finishes one input, and whose second runs `restart`.
+fn flow_script(restart: &str) -> String {
+    format!("if [ -e started ]; then {restart}; else touch started; echo got 1; echo done 1; fi; exec sleep 999")
+}
+
 fn run_flow(name: &str, restart: &str, scenario: &str) -> Run {
-    let script =
-        format!("if [ -e started ]; then {restart}; else touch started; echo got 1; echo done 1; fi; exec sleep 999");
-    run(name, &script, scenario)
+    run(name, &flow_script(restart), scenario)
 }
 
 /// The second at which settle ended. The trace must have the events of one run only.
@@ -118,7 +120,7 @@ fn a_flow_that_may_lose_inputs_fails_if_it_loses_all_after_the_fault() {
 #[ignore = "slow"]
 fn an_output_after_the_planned_end_passes_unless_within_or_the_extension_is_shorter() {
     let job = "echo got 2; sleep 22; echo done 2";
-    let passed = run_flow("flow-job", job, FLOW);
+    let passed = run_verbose("flow-job", &flow_script(job), FLOW);
     passed.assert_ends(0, &["longest delay", "2 0 0 22.0 s", "repeated with 20.0 s more"]);
     assert_eq!(end_of(&passed), 34);
     run_flow("flow-late", job, &FLOW.replace("'key'", "'key', within = '21s'")).assert_ends(1, &["flow/late/"]);

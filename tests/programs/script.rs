@@ -73,6 +73,11 @@ impl Script {
         self.finish(self.command().output().unwrap())
     }
 
+    /// Runs the scenario, and also prints its tables.
+    pub fn run_verbose(&self) -> Run {
+        self.run_with(&["run", "s.toml", "--verbose"])
+    }
+
     pub fn finish(&self, output: Output) -> Run {
         assert_eq!(fs::read_dir(self.path("tmp")).unwrap().count(), 0, "the working folders are removed");
         let trace = fs::File::open(self.path("service/runs/s/1/trace.jsonl.zst"));
@@ -88,6 +93,10 @@ impl Script {
 
 pub fn run(name: &str, script: &str, scenario: &str) -> Run {
     Script::new(name, script, scenario).run()
+}
+
+pub fn run_verbose(name: &str, script: &str, scenario: &str) -> Run {
+    Script::new(name, script, scenario).run_verbose()
 }
 
 pub struct Run {

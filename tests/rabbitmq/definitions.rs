@@ -39,7 +39,7 @@ fn a_run_accounts_for_what_policies_remove_in_any_encoding_and_shows_no_hash() {
         output("plan s.toml --toml")
     });
     assert_eq!(plain, windows);
-    let result = output("run s.toml --out run");
+    let result = output("run s.toml --out run --verbose");
     assert_contains(
         &result,
         &["length limit (x-max-length=2)", "delivery limit (x-delivery-limit=1)", "(x-message-ttl=300)"],

@@ -3,7 +3,7 @@
 use plan::{Commit, Config, Plan, Topic, is_idempotent};
 
 use super::aspects::*;
-use super::{Guarantees, switch};
+use super::{Guarantees, reader_subject, switch};
 
 pub(super) fn add(plan: &Plan, all: &mut Guarantees) {
     plan.topics().iter().for_each(|topic| add_topic(plan, topic, all));
@@ -16,7 +16,7 @@ pub(super) fn add(plan: &Plan, all: &mut Guarantees) {
         all.add(&subject, RESENDS, switch(producer.resends));
     }
     for consumer in plan.consumers.iter().filter(|it| it.topics.iter().any(|topic| is_built_in(&it.name, topic))) {
-        let subject = format!("{} reads {}", consumer.name, consumer.topics.join(" and "));
+        let subject = reader_subject(&consumer.name, &consumer.topics, "topics");
         if consumer.share_group().is_none() {
             let commit = Commit::NAMES.iter().find(|(_, it)| *it == consumer.commit && *it != Commit::None);
             commit.iter().for_each(|(name, _)| all.add(&subject, COMMIT, name));

@@ -5,6 +5,7 @@
 mod aspects;
 mod checks;
 mod kafka;
+mod listing;
 mod queue;
 mod requests;
 #[cfg(test)]
@@ -45,9 +46,6 @@ pub struct Change {
     pub risk: &'static str,
 }
 
-/// The indentation of a subject's line, and half that of a risk.
-const INDENT: &str = "   ";
-
 impl Guarantees {
     /// The line above those of [`Guarantees::lines`].
     pub const HEADING: &str = "guarantees";
@@ -67,34 +65,6 @@ impl Guarantees {
         if aspect.absence.value() != Some(&value) {
             self.0.push(Guarantee { subject, aspect: aspect.name.to_owned(), value });
         }
-    }
-
-    /// A line for each subject, and below it one for each value that risks messages.
-    pub fn lines(&self) -> Vec<String> {
-        let mut lines = Vec::new();
-        for group in self.0.chunk_by(|one, other| one.subject == other.subject) {
-            let values: Vec<String> = group.iter().map(|it| format!("{}={}", it.aspect, it.value)).collect();
-            lines.push(format!("{INDENT}{}: {}", group[0].subject, values.join(", ")));
-            let risks = group.iter().filter_map(|it| Aspect::named(&it.aspect)?.hazard(&it.value));
-            lines.extend(risks.map(|risk| format!("{INDENT}{INDENT}weak: {risk}")));
-        }
-        lines
-    }
-
-    /// Reads the lines that follow [`Guarantees::HEADING`] in a text. `None` without that heading.
-    pub fn parse(text: &str) -> Option<Guarantees> {
-        let mut lines = text.lines().skip_while(|line| *line != Self::HEADING);
-        lines.next()?;
-        let subjects = lines.map_while(|line| line.strip_prefix(INDENT)).filter(|line| !line.starts_with(INDENT));
-        let guarantees = subjects.filter_map(|line| line.rsplit_once(": ")).flat_map(|(subject, values)| {
-            let values = values.split(", ").filter_map(|pair| pair.split_once('='));
-            values.map(|(aspect, value)| Guarantee {
-                subject: subject.into(),
-                aspect: aspect.into(),
-                value: value.into(),
-            })
-        });
-        Some(Guarantees(guarantees.collect()))
     }
 
     /// Lists the guarantees that are different in `later`. A client or topic that only one side has is left out.
@@ -122,6 +92,14 @@ impl Guarantees {
             Absence::Always(value) => Some(value),
         })
     }
+}
+
+/// Many sources are neither listed nor counted, so that a reader with one more is still compared with itself.
+fn reader_subject(reader: &str, sources: &[String], plural: &str) -> String {
+    if sources.len() > state::MAX_ALIKE {
+        return format!("{reader} reads many {plural}");
+    }
+    format!("{reader} reads {}", sources.join(" and "))
 }
 
 fn switch(is_on: bool) -> &'static str {

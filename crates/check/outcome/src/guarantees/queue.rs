@@ -3,7 +3,7 @@
 use plan::{Plan, Queue, QueueType};
 
 use super::aspects::*;
-use super::{Guarantees, switch};
+use super::{Guarantees, reader_subject, switch};
 
 pub(super) fn add(plan: &Plan, all: &mut Guarantees) {
     let queueing = plan.queueing();
@@ -22,7 +22,7 @@ pub(super) fn add(plan: &Plan, all: &mut Guarantees) {
         let Some(subscriber) = &consumer.subscriber else { continue };
         let of_topics = consumer.receiver.as_ref().filter(|it| !it.topics.is_empty());
         let sources = of_topics.map_or(&consumer.topics, |receiver| &receiver.topics);
-        let subject = format!("{} reads {}", consumer.name, sources.join(" and "));
+        let subject = reader_subject(&consumer.name, sources, if of_topics.is_some() { "topics" } else { "queues" });
         all.add(&subject, ACK, subscriber.ack.name());
         of_topics.iter().for_each(|receiver| all.add(&subject, DURABLE, switch(receiver.durable)));
     }

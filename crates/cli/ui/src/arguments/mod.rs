@@ -171,7 +171,7 @@ pub struct Run {
     pub continuations: Vec<scenario::Continuation>,
     #[command(flatten)]
     pub changes: Changes,
-    /// Also print latency percentiles, the number of checks made, the fingerprint, and more commands to try.
+    /// Also print each change that the story counts, the tables, every check, the fingerprint, and more commands to try.
     #[arg(long, short)]
     pub verbose: bool,
     /// Exit with status 0 if no check failed, even if some checks could not be made.

@@ -33,7 +33,7 @@ pub struct Serve {
     /// Write the scenario's run to this folder, as `run` does.
     #[arg(long, value_name = "DIR", requires = "scenario")]
     pub out: Option<PathBuf>,
-    /// Also print the scenario's latency percentiles and the number of checks made.
+    /// Also print the tables of the scenario's result, and every check.
     #[arg(long, short, requires = "scenario")]
     pub verbose: bool,
     /// The kind of broker.

@@ -152,8 +152,8 @@ fn run_single(arguments: &Run, path: &Path, case: &Case) -> Result<Conclusion, C
     if !arguments.json {
         let mut screen = result::below_verdict(&done.report, arguments.verbose);
         let mut commands = next_commands(arguments, path, case, &done);
-        if done.conclusion() == Conclusion::Fail && !arguments.verbose {
-            commands = first_commands(commands, done.report.explanation.is_some());
+        if !arguments.verbose {
+            commands = first_commands(commands, done.conclusion(), done.report.explanation.is_some());
         }
         for (label, command) in commands {
             result::command(&mut screen, label, &format!("{} {command}", program()));
@@ -174,9 +174,7 @@ fn next_commands(arguments: &Run, path: &Path, case: &Case, done: &FinishedRun) 
     if has_only_waits {
         commands.push(("why", format!("show {directory} --why wait:1")));
     }
-    // After a run that passes, the cause of a wait says more than the details.
-    let suggests_wait = has_only_waits && done.conclusion() == Conclusion::Pass;
-    if !arguments.verbose && !suggests_wait {
+    if !arguments.verbose {
         commands.push(("more", format!("{} --verbose", done.again)));
     }
     if done.report.outcome.record.violations.is_empty()
@@ -208,13 +206,20 @@ fn next_commands(arguments: &Run, path: &Path, case: &Case, done: &FinishedRun) 
     commands
 }
 
-/// Keeps the commands that help most after a failure. One is enough if the failure is explained.
-fn first_commands(commands: Vec<(&'static str, String)>, is_explained: bool) -> Vec<(&'static str, String)> {
-    let (labels, count) = match is_explained {
-        true => (["why", "more"].as_slice(), 1),
-        false => (["again", "why", "logs", "look", "more"].as_slice(), 3),
+/// Keeps the next command, and the one that prints the rest. An explained failure needs only the first, and another failure three.
+fn first_commands(
+    commands: Vec<(&'static str, String)>,
+    conclusion: Conclusion,
+    is_explained: bool,
+) -> Vec<(&'static str, String)> {
+    let first_of = |labels: &[&str], count: usize| -> Vec<_> {
+        labels.iter().filter_map(|label| commands.iter().find(|(it, _)| it == label).cloned()).take(count).collect()
     };
-    labels.iter().filter_map(|label| commands.iter().find(|(it, _)| it == label).cloned()).take(count).collect()
+    match conclusion {
+        Conclusion::Fail if is_explained => first_of(&["why", "more"], 1),
+        Conclusion::Fail => first_of(&["again", "why", "logs", "look", "more"], 3),
+        _ => [first_of(&["why", "steps", "sweep", "logs", "look"], 1), first_of(&["more"], 1)].concat(),
+    }
 }
 
 /// Runs all variants of a scenario with one seed and compares them in tables.

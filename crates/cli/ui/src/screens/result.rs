@@ -1,22 +1,22 @@
-//! Renders the result of a run for the terminal: title, story, a table of services, and the verdict.
+//! Renders the result of a run for the terminal: title, story and verdict. `--verbose` adds the tables.
 
 use anstyle::{AnsiColor, Style};
-use outcome::{Activity, CallerRecord, CheckRecord, FlowRecord, RunRecord, ServiceRow, Verdict, Warning};
-use plan::{System, Terms};
+use outcome::{Activity, CallerRecord, CheckRecord, Conclusion, FlowRecord, RunRecord, ServiceRow, Verdict, Warning};
+use plan::{Signature, System, Terms};
 use results::explanation::Explanation;
 use results::programs::Warnings;
 use runner::Report;
 use runner::programs::output::LAST_LINES_HEADING;
 use sorted::Set;
 use state::Columns;
-use state::story::{FateSummary, Statement};
+use state::story::{Statement, StoryLine};
 
 use super::explanation::{self, Layout};
 use crate::brokers::Profile;
 use crate::output::Screen;
 use crate::report::story::{Entry, Kind};
 
-/// Renders the whole result. `verbose` adds the detailed tables, the fingerprint and the evidence.
+/// Renders the whole result. `verbose` adds the lines that the story only counts, the tables, the fingerprint and the evidence.
 pub fn screen(report: &Report, verbose: bool) -> Screen {
     let mut screen = up_to_verdict(report, verbose);
     screen.append(below_verdict(report, verbose));
@@ -29,37 +29,27 @@ pub fn up_to_verdict(report: &Report, verbose: bool) -> Screen {
     screen.paragraph(Style::new().bold(), "", &report.outcome.story.title);
     screen.blank();
     story(&mut screen, report, verbose);
-    if !report.outcome.record.callers.is_empty() {
-        let mut table = Columns::new(&CallerRecord::HEADERS, 1);
-        report.outcome.record.callers.iter().for_each(|(name, caller)| table.add(caller.cells(name)));
-        screen.table(&table.render_to_fit());
-        screen.blank();
-    }
-    if let Some(system) = report.outcome.system
-        && !report.outcome.services.is_empty()
-    {
-        screen.table(&services(&report.outcome.services, system));
-        note_missing_confirms(&mut screen, [report]);
-        screen.blank();
-    }
-    if !report.outcome.record.flows.is_empty() {
-        let mut table = Columns::new(&FlowRecord::HEADERS, 1);
-        report.outcome.record.flows.iter().for_each(|flow| table.add(flow.cells()));
-        screen.table(&table.render_to_fit());
-        screen.blank();
-    }
-    let details = if verbose { details(report) } else { remarks(report) };
+    let details = if verbose {
+        tables(&mut screen, report);
+        details(report)
+    } else {
+        remarks(report)
+    };
     details.iter().for_each(|line| screen.paragraph(Style::new(), "", line));
     if !details.is_empty() {
         screen.blank();
     }
-    // The verdict explains the first check that is missing, and a failure may be the cause of all.
     if verbose {
         checks(&mut screen, Vec::from_iter(report.outcome.record.checks.for_display()).iter());
-    } else if report.outcome.record.incomplete {
-        checks(&mut screen, report.outcome.record.checks.missing().skip(1));
+        warnings(&mut screen, "", &report.outcome.warnings);
+    } else {
+        // The verdict explains the first check that is missing.
+        if report.outcome.record.incomplete {
+            checks(&mut screen, report.outcome.record.checks.missing().skip(1));
+        }
+        let messages = report.outcome.warnings.iter().map(|it| (Signature(&it.signature).oracle(), it.message.clone()));
+        state::fold_texts(messages).iter().for_each(|message| warning(&mut screen, message));
     }
-    warnings(&mut screen, "", &report.outcome.warnings);
     if let Some(programs) = &report.programs {
         program_warnings(&mut screen, &programs.summary.warnings);
         last_lines(&mut screen, "", &programs.summary.last_lines);
@@ -70,6 +60,31 @@ pub fn up_to_verdict(report: &Report, verbose: bool) -> Screen {
     }
     add_verdict_line(&mut screen, "", report);
     screen
+}
+
+/// Adds the tables of callers, services and flows.
+fn tables(screen: &mut Screen, report: &Report) {
+    let record = &report.outcome.record;
+    if !record.callers.is_empty() {
+        let mut table = Columns::new(&CallerRecord::HEADERS, 1);
+        record.callers.iter().for_each(|(name, caller)| table.add(caller.cells(name)));
+        screen.table(&table.render_to_fit());
+        screen.blank();
+    }
+    if let Some(system) = report.outcome.system
+        && !report.outcome.services.is_empty()
+    {
+        screen.table(&services(&report.outcome.services, system));
+        note_missing_confirms(screen, [report]);
+        write_errors(record, system).iter().for_each(|line| screen.paragraph(Style::new(), "", line));
+        screen.blank();
+    }
+    if !record.flows.is_empty() {
+        let mut table = Columns::new(&FlowRecord::HEADERS, 1);
+        record.flows.iter().for_each(|flow| table.add(flow.cells()));
+        screen.table(&table.render_to_fit());
+        screen.blank();
+    }
 }
 
 /// Renders the cause, the fix and the steps.
@@ -215,10 +230,19 @@ fn story(screen: &mut Screen, report: &Report, is_verbose: bool) {
             entry.text = format!("{}: see the verdict", line.statement.text());
         }
         screen.paragraph(style, &format!("{:>8} {indent}", entry.time()), &entry.text);
+        if is_verbose {
+            line.statement.details().iter().for_each(|detail| add_detail(screen, detail));
+        }
     }
     if !lines.is_empty() {
         screen.blank();
     }
+}
+
+/// Adds one of the lines that a line of the story counts.
+fn add_detail(screen: &mut Screen, line: &StoryLine) {
+    let entry = Entry::of(line);
+    screen.paragraph(Style::new().dimmed(), &format!("{:>8}     ", entry.time()), &entry.text);
 }
 
 /// Whether the verdict repeats a violation's summary, or has the size of its harm in place of that evidence.
@@ -231,7 +255,7 @@ fn is_in_verdict(report: &Report, oracle: &str, summary: &str, is_verbose: bool)
     };
     // Each violation of a flow or of a condition is a harm of its own.
     let has_one_harm = explanation.total.is_some() && report.outcome.record.flows.is_empty();
-    let is_counted = has_one_harm && plan::Signature(&explanation.signature).oracle() == oracle;
+    let is_counted = has_one_harm && Signature(&explanation.signature).oracle() == oracle;
     explanation.observed == summary || (is_counted && !is_verbose)
 }
 
@@ -272,42 +296,53 @@ fn service_cells(row: &ServiceRow) -> Vec<Option<String>> {
     names.into_iter().chain(counts.map(|count| count.map(|count| count.to_string()))).chain(of_built_in).collect()
 }
 
-/// Lists the reasons for failed, aborted and missed records, and the signatures of violations. Empty for a clean run.
+/// Lists the longest waits, the checks that were not made, and the signatures of violations.
 fn remarks(report: &Report) -> Vec<String> {
     let record = &report.outcome.record;
-    let observed = shown_explanation(report).map(|explanation| &explanation.observed);
-    let quoted = report.outcome.story.fates.iter().find(|fate| fate.cause.is_some() && fate.cause.as_ref() == observed);
-    let mut lines = report.outcome.system.map_or_else(Vec::new, |system| record_remarks(record, system, quoted));
-    lines.extend(record.excused.iter().map(|excuse| format!("excused: {excuse}")));
+    let mut lines = Vec::from_iter(longest_waits(report));
+    lines.extend(state::fold_texts(record.excused.iter().map(|excuse| ((), format!("excused: {excuse}")))));
     lines.extend(runner::warnings::describe_unchecked(record).filter(|_| record.verdict != Verdict::Error));
+    // A failure may be the reason for each missing check, so they are only named.
+    let missing: Vec<String> = record.checks.missing().map(CheckRecord::name).collect();
+    if record.conclusion() == Conclusion::Fail && !missing.is_empty() {
+        lines.push(format!("not checked: {}", missing.join(", ")));
+    }
     let signatures: Set<&str> = record.violations.iter().map(|violation| violation.signature.as_str()).collect();
     lines.extend(signatures.into_iter().map(|signature| format!("signature: {signature}")));
     lines
 }
 
-/// Leaves out the fate whose cause is `quoted` below the verdict.
-fn record_remarks(record: &RunRecord, system: plan::System, quoted: Option<&FateSummary>) -> Vec<String> {
-    let (failed_with, readers) = (Profile::of(system).failed_with, results::variants::readers(system));
+/// For example `longest wait: 5.7 s to write (shop), 6.1 s to read (billing)`. `None` if only programs have waited.
+fn longest_waits(report: &Report) -> Option<String> {
+    let (mut writes, mut reads) = (Vec::new(), Vec::new());
+    for ServiceRow { service, activity, longest_wait_ns, .. } in &report.outcome.services {
+        match activity {
+            Activity::Produces { .. } => writes.push((*longest_wait_ns as f64 / 1e9, service)),
+            Activity::Consumes { .. } => reads.push((*longest_wait_ns as f64 / 1e9, service)),
+            Activity::ProgramProduces { .. } | Activity::ProgramConsumes { .. } => {}
+        }
+    }
+    let calls = report.outcome.record.callers.iter().map(|(name, it)| (it.longest_wait_seconds, name)).collect();
+    let mut parts = Vec::new();
+    for (waits, purpose) in [(calls, "for a response"), (writes, "to write"), (reads, "to read")] {
+        if let Some((seconds, client)) = waits.into_iter().max_by(|one, other| one.0.total_cmp(&other.0)) {
+            parts.push(format!("{seconds:.1} s {purpose} ({client})"));
+        }
+    }
+    if parts.is_empty() { None } else { Some(format!("longest wait: {}", parts.join(", "))) }
+}
+
+/// Lists the errors with which writes have failed, each with the limit or timeout behind it.
+fn write_errors(record: &RunRecord, system: System) -> Vec<String> {
+    let failed_with = Profile::of(system).failed_with;
     let mut lines = Vec::new();
     for (topic, errors) in &record.errors {
-        lines.extend(errors.failed.iter().map(|(error, count)| {
-            // The meaning names the limit or timeout.
+        for (error, count) in &errors.failed {
             let known = scenario::WRITE_ERRORS.iter().find(|it| it.name == error);
-            format!(
-                "{topic}: {count} {failed_with} {error}{}",
-                known.map_or(String::new(), |it| format!(". {}", it.meaning))
-            )
-        }));
-        lines.extend(errors.aborted.iter().map(|(reason, count)| format!("{topic}: {count} aborted: {reason}")));
+            let meaning = known.map_or(String::new(), |it| format!(". {}", it.meaning));
+            lines.push(format!("{topic}: {count} {failed_with} {error}{meaning}"));
+        }
     }
-    for row in &record.fates {
-        let subject = (readers.subject)(row);
-        let is_quoted = |line: &str| {
-            quoted.is_some_and(|it| (&it.place, &it.reader) == (&row.topic, &row.reader) && it.line == line)
-        };
-        lines.extend(row.causes.iter().filter(|line| !is_quoted(line)).map(|cause| format!("{subject}: {cause}")));
-    }
-    lines.extend(record.read_outage_lines());
     lines
 }
 

@@ -46,8 +46,8 @@ pub struct Comparison {
 }
 
 impl Comparison {
-    /// Reads the snapshot at `path`. Fails if another file is there.
-    pub fn of(path: &Path, current: String) -> Result<Comparison, CliError> {
+    /// Reads the snapshot at `path`, and passes its text to `render`, which returns that of the run. Fails if another file is there.
+    pub fn of(path: &Path, render: impl FnOnce(&str) -> String) -> Result<Comparison, CliError> {
         let stored = read(path);
         if stored.is_none() && path.symlink_metadata().is_ok() {
             return Err(CliError::input(format!(
@@ -55,7 +55,8 @@ impl Comparison {
                 programs::files::shorten(path)
             )));
         }
-        Ok(Comparison { path: path.to_owned(), stored, current: normalize(current.lines()) })
+        let current = normalize(render(stored.as_deref().unwrap_or_default()).lines());
+        Ok(Comparison { path: path.to_owned(), stored, current })
     }
 
     pub fn is_new(&self) -> bool {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use outcome::guarantees::Guarantees;
+use outcome::guarantees::{Change, Guarantees};
 use plan::Plan;
 use runner::Report;
 
@@ -31,11 +31,11 @@ pub fn lines(plan: &Plan, report: &Report) -> Vec<String> {
 
 /// Describes each guarantee that is weaker in the current text.
 pub fn weaker(stored: &str, current: &str) -> Vec<String> {
-    let (Some(stored), Some(current)) = (Guarantees::parse(stored), Guarantees::parse(current)) else {
-        return Vec::new();
-    };
-    let weaker = stored.changes(&current).into_iter().filter(|change| change.strength.is_lt());
-    weaker.map(|it| format!("{} was {} and is {}, so {}.", it.name, it.values[0], it.values[1], it.risk)).collect()
+    let weaker = Guarantees::changes_between(stored, current).into_iter().filter(|change| change.strength.is_lt());
+    state::fold_texts(weaker.map(|Change { name, values, risk, .. }| {
+        let line = format!("{name} was {} and is {}, so {risk}.", values[0], values[1]);
+        ((risk, values), line)
+    }))
 }
 
 #[cfg(test)]

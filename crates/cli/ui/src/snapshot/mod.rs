@@ -8,6 +8,7 @@ mod programs;
 pub mod project;
 pub mod table;
 pub mod text;
+mod waits;
 
 use std::path::Path;
 
@@ -33,7 +34,8 @@ pub fn has_only_drawn_faults(scenario: &Scenario, plan: &Plan) -> bool {
 /// The difference, or the reason why the files cannot be used.
 pub fn check(file: &Path, folder: Option<&Path>, plan: &Plan, run: &Outcome) -> Result<(), String> {
     let report = Report::new(plan, run.clone());
-    match find_difference(file, folder, report.outcome.record.variant.as_deref(), text::render(plan, &report)) {
+    let text = |stored: &str| text::render(plan, &report, stored);
+    match find_difference(file, folder, report.outcome.record.variant.as_deref(), text) {
         Ok(None) => Ok(()),
         Ok(Some(difference)) => Err(difference),
         Err(error) => Err(error.to_string()),
@@ -44,7 +46,7 @@ fn find_difference(
     file: &Path,
     folder: Option<&Path>,
     variant: Option<&str>,
-    text: String,
+    text: impl FnOnce(&str) -> String,
 ) -> Result<Option<String>, CliError> {
     let subject = Subject::of(file)?;
     if VerdictOnly::read(&subject.project.snapshots(None))?.contains(&subject, variant) {

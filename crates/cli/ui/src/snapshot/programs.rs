@@ -9,9 +9,6 @@ use std::collections::BTreeSet;
 use plan::Plan;
 use state::story::{ClosingLine, Statement, Story};
 
-/// The ratio of the ends of a range of waits, which is wide enough for a second round of an election.
-pub const WAIT_FACTOR: u64 = 4;
-
 /// The warnings of programs that name a path, or that depend on the runtime.
 pub const MACHINE_WARNINGS: [&str; 5] =
     ["writes-outside", "old-temporary-file", "unknown-call", "unseeded-random", "output-omitted"];
@@ -34,7 +31,8 @@ pub fn stable_lines(story: &Story, services: &[&str]) -> Vec<String> {
         if let Statement::FaultBegan(fault) = &chapter.heading.statement {
             lines.push(format!("#{} {}", fault.number, fault.label()));
         }
-        events.extend(chapter.net.iter().filter(|change| is_stable(change, services)).map(Statement::text));
+        let changes = chapter.net.iter().flat_map(Statement::with_details);
+        events.extend(changes.filter(|change| is_stable(change, services)).map(Statement::text));
     }
     lines.extend(events);
     for line in &story.closing {

@@ -5,7 +5,6 @@ use super::Readers;
 /// Each group reads all records of a topic.
 pub(super) static READERS: Readers = Readers {
     system: plan::System::Kafka,
-    subject: |fates| format!("{} for {}", fates.topic, fates.reader),
     must_process: |record, fates| record.groups.contains_key(&fates.reader),
     reprocessed: |record| record.groups.values().map(|group| group.reprocessed).sum(),
     duplicates: |row| &row.duplicated,

@@ -11,7 +11,6 @@ use super::Readers;
 pub(super) const fn consumers(system: System) -> Readers {
     Readers {
         system,
-        subject: |fates| fates.topic.clone(),
         // A dead letter counts only in the queue that it was published to.
         must_process: |record, fates| record.blocked_seconds.contains_key(&fates.topic),
         reprocessed: |record| record.fates.iter().filter_map(|row| row.fates.get(&Fate::ProcessedAgain)).sum(),

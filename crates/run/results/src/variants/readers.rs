@@ -9,8 +9,6 @@ use super::{Cell, Row, activemq, kafka, rabbitmq};
 /// The module of each broker defines its table.
 pub struct Readers {
     pub system: System,
-    /// The name under which the causes of these fates are listed.
-    pub subject: fn(&FateRecord) -> String,
     /// Whether these fates count towards [`Row::unprocessed`].
     pub must_process: fn(&RunRecord, &FateRecord) -> bool,
     /// The number of records that were processed more than once.

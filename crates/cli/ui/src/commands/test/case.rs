@@ -68,7 +68,7 @@ fn judge(
     }
     result.remark = crate::report::story::outcome(&report.outcome.record).describe_flows();
     result.output = report.programs.iter().flat_map(|programs| programs.summary.last_lines.clone()).collect();
-    compare(case, || text::render(&case.plan, &report), arguments, result)?;
+    compare(case, |stored| text::render(&case.plan, &report, stored), arguments, result)?;
     // The result stands even if the run cannot be kept, as in a read-only checkout.
     let kept = if result.is_good() { Ok(()) } else { keep(worker, case, job, &mut report, result) };
     result.warnings.extend(AllWarnings::of(&report).paragraphs());
@@ -79,13 +79,13 @@ fn judge(
 /// Compares the text of a test that has its verdict with its snapshot, and updates the snapshot's files.
 pub fn compare(
     case: &Case,
-    text: impl FnOnce() -> String,
+    text: impl FnOnce(&str) -> String,
     arguments: &Test,
     result: &mut TestResult,
 ) -> Result<(), CliError> {
     let accepts = arguments.accept;
     let Some(path) = &case.snapshot else { return Ok(()) };
-    let comparison = Comparison::of(path, text())?;
+    let comparison = Comparison::of(path, text)?;
     result.weaker = comparison.weaker_guarantees();
     if result.state != State::Pass {
         // No tool may accept a failing run, or an earlier result in its place.

@@ -45,7 +45,7 @@ pub fn run_case(pool: &mut Pool, case: &Case, arguments: &Test, tables: &mut Tab
                     text::screen(&table, &program(), &[out], false).render(false).lines().map(str::to_owned).collect()
             }
         }
-        compare(case, || text::snapshot(&table), arguments, &mut result)
+        compare(case, |_| text::snapshot(&table), arguments, &mut result)
     });
     if let Err(error) = judged {
         result.set_error(&error);
