@@ -51,9 +51,9 @@ fn the_loss_of_a_zone_is_counted_on_a_short_screen_and_listed_with_verbose() {
     let folder = Folder::with_file("large-screen", "prod.toml", kafka(14, 6, ""));
     let screen = assert_status(&folder, "run prod.toml --trace none", 0);
     assert!(screen.lines().count() <= 40 && !screen.contains("epoch 0 -> 1"), "{screen}");
-    assert_contains(&screen, &["14 topics: 84 partitions", "28 leaders move; 84 ISRs shrink", "14 waits of "]);
+    assert_contains(&screen, &["14 topics: 84 partitions", " leaders move; ", "84 ISRs grow", "14 waits of "]);
     let verbose = assert_status(&folder, "run prod.toml --trace none --verbose", 0);
-    assert_contains(&verbose, &["28 leaders move", "epoch 0 -> 1", "t0-w  waits", "t13-w  waits"]);
+    assert_contains(&verbose, &[" leaders move; ", "epoch 0 -> 1", "t0-w  waits", "t13-w  waits"]);
 }
 
 #[test]
@@ -63,6 +63,7 @@ fn a_large_snapshot_shows_a_shorter_wait_and_a_weaker_topic_and_only_counts_an_u
     let folder = accepted("large-snapshot", &scenario);
     let snapshot = folder.read("snapshots/prod.snap");
     assert!(snapshot.lines().count() <= 40 && !snapshot.contains("t3"), "{snapshot}");
+    assert_contains(&snapshot, &["28 leaders move; 84 ISRs shrink", "__consumer_offsets: some partitions moved"]);
 
     let (output, lines) = change(&folder, &kafka(14, 6, UNUSED));
     assert!(lines.len() == 2 && lines.iter().all(|line| line.contains(" 15 topics: ")), "{output}");
@@ -86,7 +87,7 @@ fn an_unused_topic_changes_only_the_title_and_the_guarantees_of_a_small_snapshot
 #[ignore = "slow"]
 fn an_unused_topic_is_spread_over_the_zones_and_moves_no_other_topic() {
     let placements = |first: &str| {
-        let outcome = run_traced(&resolve_text(&kafka(2, 3, first), &[], 1));
+        let outcome = run_traced(&resolve_text(&kafka(14, 1, first), &[], 1));
         let created = outcome.events.iter().filter_map(|event| match event.kind {
             EventKind::PartitionCreated { partition, replicas } => Some((partition, replicas)),
             _ => None,
@@ -96,7 +97,7 @@ fn an_unused_topic_is_spread_over_the_zones_and_moves_no_other_topic() {
     let (without, with) = (placements(""), placements(UNUSED));
     let (idle, others): (Vec<_>, Vec<_>) = with.iter().partition(|(partition, _)| partition.topic.as_str() == "idle");
     assert_eq!(others, Vec::from_iter(without.iter()));
-    assert!(others.len() > 6, "the internal topic is compared too");
+    assert!(others.len() > 14, "the internal topic is compared too");
     assert_eq!(idle.len(), 12);
     assert!(idle.iter().all(|(_, replicas)| BTreeSet::from_iter(replicas.iter().map(|id| id % 3)).len() == 3));
 }

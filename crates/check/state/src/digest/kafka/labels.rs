@@ -31,7 +31,7 @@ impl PartitionCounts {
         self.0.iter().filter(|(topic, _)| !is_internal(**topic)).map(|(_, size)| size).sum()
     }
 
-    /// The [`PartitionCounts::label`] in a small cluster. Otherwise a count, such as `167 of 1000 partitions`.
+    /// The [`PartitionCounts::label`] in a small cluster. Otherwise a count, such as `167 of 1000 partitions, some of __consumer_offsets`.
     pub fn label_or_count(&self, partitions: &[Partition]) -> String {
         if self.is_small() {
             return self.label(partitions);
@@ -42,9 +42,8 @@ impl PartitionCounts {
         if !user.is_empty() {
             parts.push(format!("{} of {} partitions", Set::from_iter(user).len(), self.user_partitions()));
         }
-        if !internal.is_empty() {
-            parts.push(self.label(&internal));
-        }
+        let internal: Set<Name> = internal.iter().map(|partition| partition.topic).collect();
+        parts.extend(internal.iter().map(|topic| format!("some of {topic}")));
         parts.join(", ")
     }
 

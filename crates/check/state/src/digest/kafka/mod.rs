@@ -373,10 +373,12 @@ impl KafkaChanges {
                 .map(|(_, timeline)| timeline)
                 .collect();
             let render_topic = |histories: &[&[Step<Option<LeaderAndIsr>>]]| {
-                let change = render::internal(histories, sizes.size(topic))?;
+                // A race decides the placement of an internal topic.
+                let is_counted = granularity == Granularity::Timed || sizes.is_small();
+                let change = render::internal(histories, is_counted.then(|| sizes.size(topic)))?;
                 Some(match histories {
                     // A topic with one partition is rendered like a user partition.
-                    [history] if sizes.size(topic) == 1 => Statement::Partitions {
+                    [history] if is_counted && sizes.size(topic) == 1 => Statement::Partitions {
                         partitions: sizes.set_of(&[Partition { topic, index: 0 }]),
                         change: render::partition(history)?,
                         repeats: String::new(),

@@ -94,8 +94,9 @@ fn count_shrinks(isrs: &[BrokerList]) -> usize {
 }
 
 /// Describes the most serious change in an internal topic with `size` partitions, and how many partitions had it.
-/// `None` if only ISRs changed, which users do not notice.
-pub(super) fn internal(histories: &[&[Step<Option<LeaderAndIsr>>]], size: usize) -> Option<String> {
+/// `None` if only ISRs changed, which users do not notice. Without a size, the partitions are not counted.
+pub(super) fn internal(histories: &[&[Step<Option<LeaderAndIsr>>]], size: Option<usize>) -> Option<String> {
+    let share = |count: usize| size.map_or("some".to_owned(), |size| format!("{count} of {size}"));
     type Change = fn(&LeaderAndIsr, &LeaderAndIsr) -> bool;
     const CHANGES: [(Change, &str); 3] = [
         (|old, new| old.leader.is_some() && new.leader.is_none(), "lost their leader"),
@@ -104,12 +105,12 @@ pub(super) fn internal(histories: &[&[Step<Option<LeaderAndIsr>>]], size: usize)
     ];
     let created = histories.iter().filter(|history| matches!(first_and_last(history), (None, Some(_)))).count();
     if created > 0 {
-        return Some(format!("{created} of {size} partitions created"));
+        return Some(format!("{} partitions created", share(created)));
     }
     CHANGES.iter().find_map(|(change, label)| {
         let changed = |history: &&&[Step<Option<LeaderAndIsr>>]| matches!(first_and_last(history), (Some(old), Some(new)) if change(old, new));
         let count = histories.iter().filter(changed).count();
-        (count > 0).then(|| format!("{count} of {size} partitions {label}"))
+        (count > 0).then(|| format!("{} partitions {label}", share(count)))
     })
 }
 
@@ -147,8 +148,8 @@ mod tests {
     fn an_internal_topic_shows_only_its_most_serious_change() {
         let moved = history(&[(1, 0, &[1, 2, 3]), (2, 1, &[2, 3])]);
         let shrunk = history(&[(2, 0, &[1, 2, 3]), (2, 0, &[2, 3])]);
-        assert_eq!(internal(&[&moved, &shrunk, &shrunk], 50).unwrap(), "1 of 50 partitions moved");
-        assert_eq!(internal(&[&shrunk, &shrunk], 50), None);
+        assert_eq!(internal(&[&moved, &shrunk, &shrunk], Some(50)).unwrap(), "1 of 50 partitions moved");
+        assert_eq!(internal(&[&shrunk, &shrunk], Some(50)), None);
     }
 
     #[test]
