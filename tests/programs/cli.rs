@@ -33,8 +33,9 @@ fn the_output_is_kept_without_a_trace_and_stands_between_the_lines_of_the_story(
     let screen = assert_status(&script, "run service/s.toml --trace none", 0);
     assert_in_order(
         &screen,
-        &["app-0 was refused a connection to db:5432", "warning: app", "[[stub]]", "PASS", "--output"],
+        &["app-0 was refused a connection to db:5432", "warning: app", "[[stub]]", "PASS", "--verbose"],
     );
+    assert_in_order(&assert_status(&script, "run service/s.toml --trace none --verbose", 0), &["PASS", "--output"]);
     assert!(!screen.contains("first") && !script.0.read("runs/s/1/digest.txt").contains("first"), "{screen}");
     assert_in_order(&assert_status(&script, "show runs/s/1 --output", 0), &["no trace", "s app-0 | first", "| second"]);
     assert_status(&script, "run service/s.toml", 0);
