@@ -29,3 +29,4 @@ mod sweeps_missing;
 mod systems;
 mod user_text;
 mod variants;
+mod vary;

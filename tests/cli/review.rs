@@ -51,6 +51,28 @@ fn a_weaker_acks_is_named_although_no_seed_loses_a_record_and_the_working_tree_s
 
 #[test]
 #[ignore = "slow"]
+fn with_forty_topics_the_judgement_and_its_reason_come_first_and_equal_changes_are_one_row() {
+    let with_acks = |acks: &str| {
+        let client = |index| {
+            format!("[[producer]]\nname = 'w{index}'\ntopic = 't{index}'\nrate = '1/s'\nconfig.acks = '{acks}'\n")
+        };
+        (0..40).fold(TINY.to_owned(), |text, index| {
+            text + &format!("[[topic]]\nname = 't{index}'\nreplication = 1\n") + &client(index)
+        })
+    };
+    let folder = committed("review-wide", &with_acks("all"));
+    folder.write(SCENARIO, with_acks("1"));
+    let output = command(&folder.0, &["test", "--against", "HEAD", "--seeds", "1"]).output().unwrap();
+    let screen = String::from_utf8(output.stdout).unwrap();
+    let start = screen.lines().take(15).collect::<Vec<_>>().join("\n");
+    assert_contains(
+        &start,
+        &["=== WORSE a", "WEAKER    w0 writes t0 and 39 more: acks", "setting   producer.*.config.acks"],
+    );
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_harmless_change_is_only_different_and_a_removed_test_is_worse() {
     let folder = committed("review-harmless", TINY);
     let judgements = || {

@@ -95,11 +95,9 @@ fn a_terminal_gets_colour_unless_no_color_is_set() {
 #[test]
 #[ignore = "slow"]
 fn explain_knows_the_headers_labels_fates_events_and_errors_that_are_printed() {
-    let (verbose, variants) =
-        (run(&["mail", "--verbose", "--trace", "none"]), run(&["direct-call", "--verbose", "--trace", "none"]));
+    let verbose = run(&["mail", "--verbose", "--trace", "none"]);
     let mut terms: Vec<&str> =
         ["service", "topic", "consumer", "group", "oracle"].iter().flat_map(|first| row(&verbose, first)).collect();
-    terms.extend(variants.lines().filter(|line| line.starts_with("variant ")).flat_map(|line| row(line, "variant")));
     terms.extend(verbose.lines().rev().take_while(|line| !line.is_empty()).filter_map(|line| line.split(' ').next()));
     terms.extend([
         "send to ack: p50 / p99 / max",

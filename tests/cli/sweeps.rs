@@ -73,6 +73,11 @@ fn summary(output: &Output) -> Value {
     summary
 }
 
+/// The number of runs that a sweep with `--json` has reused.
+fn reused(output: &Output) -> usize {
+    json_lines(output).pop().and_then(|summary| summary["reused"].as_u64()).expect("the summary has the count") as usize
+}
+
 /// Counts the lines of `results.jsonl`, without those that add an explanation to an earlier line.
 fn count_results(folder: &Path) -> usize {
     let text = fs::read_to_string(folder.join("results.jsonl")).unwrap_or_default();
@@ -90,11 +95,11 @@ fn a_sweep_runs_every_seed_and_resumes_where_it_ended() {
     // A kill may truncate the last line.
     folder.write("out/results.jsonl", &kept[..kept.len() - 20]);
     let whole = assert_exit(&folder.0, &["sweep", "small.toml", "--seeds", "0..8", "--json", "--out", "out"], 0);
-    assert_eq!(json_lines(&whole).len(), 6, "three seeds were finished: five are run");
+    assert_eq!((json_lines(&whole).len(), reused(&whole)), (9, 3), "three seeds were finished: five are run");
     assert_eq!((summary(&whole)["runs"].as_u64(), summary(&whole)["passed"].as_u64()), (Some(8), Some(8)));
     assert_eq!(count_results(&folder.0.join("out")), 8);
     let nothing = odradek(&folder.0, &["sweep", "small.toml", "--seeds", "0..8", "--json", "--out", "out"]);
-    assert_eq!(json_lines(&nothing).len(), 1, "no seed runs again");
+    assert_eq!((json_lines(&nothing).len(), reused(&nothing)), (9, 8), "no seed runs again, and each is printed");
     let (mut whole, mut nothing) = (summary(&whole), summary(&nothing));
     assert_eq!([whole["reused"].take(), nothing["reused"].take()], [3, 8]);
     assert_eq!(nothing, whole);
@@ -147,7 +152,7 @@ fn a_killed_sweep_keeps_its_results_and_the_same_command_resumes_it() {
     let finished = text.matches('\n').count();
     assert!((3..40).contains(&finished), "{finished}");
     let rest = assert_exit(&folder.0, &arguments, 0);
-    assert_eq!(json_lines(&rest).len(), 40 - finished + 1, "only the unfinished seeds run");
+    assert_eq!((json_lines(&rest).len(), reused(&rest)), (41, finished), "only the unfinished seeds run");
     assert_eq!(summary(&rest)["runs"].as_u64(), Some(40));
     assert!(folder.read("out/results.jsonl").starts_with(&text[..text.rfind('\n').unwrap()]));
 }

@@ -7,5 +7,6 @@ pub mod outcome;
 pub mod remedy;
 pub mod review;
 pub mod story;
+pub mod table;
 pub mod text;
 pub mod way;

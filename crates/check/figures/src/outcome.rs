@@ -21,6 +21,11 @@ pub(crate) const MISSED: [Fate; 8] = [
     Fate::GivenUp,
 ];
 
+/// Whether only a program's records have this fate. Its processing is not visible.
+pub fn is_fate_of_program(fate: Fate) -> bool {
+    matches!(fate, Fate::Committed | Fate::Uncommitted | Fate::Acknowledged | Fate::Unchecked)
+}
+
 /// The counts and the verdict of a run. Fields that another version of `verdict.json` lacks get their defaults.
 #[derive(Clone, Default, Debug, Deserialize)]
 #[serde(default)]
@@ -86,9 +91,7 @@ struct Fates {
 impl Fates {
     /// Whether the reader is a program, whose processing is not visible.
     fn is_of_program(&self) -> bool {
-        self.fates
-            .keys()
-            .any(|it| matches!(it, Fate::Committed | Fate::Uncommitted | Fate::Acknowledged | Fate::Unchecked))
+        self.fates.keys().any(|fate| is_fate_of_program(*fate))
     }
 }
 

@@ -25,6 +25,15 @@ pub fn counted(count: u64, noun: &str) -> String {
     strings::counted(grouped(count), noun)
 }
 
+/// Names the first item, and counts the others: `orders and 39 more`.
+pub fn first_and_more(items: &[impl AsRef<str>]) -> String {
+    match items {
+        [] => String::new(),
+        [only] => only.as_ref().to_owned(),
+        [first, others @ ..] => format!("{} and {} more", first.as_ref(), grouped(others.len() as u64)),
+    }
+}
+
 /// Lists broker ids in ascending order: `1, 3`, or `none`.
 pub fn broker_ids(brokers: BrokerList) -> String {
     let ids: Vec<String> = brokers.sorted().iter().map(|id| id.to_string()).collect();

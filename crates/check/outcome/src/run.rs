@@ -254,6 +254,10 @@ pub struct RunRecord {
     /// a second are left out.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub read_blocked_seconds: BTreeMap<String, f64>,
+    /// The longest time from sending a record until a reader began to process it, in seconds, by topic. For a program that is its first poll. A
+    /// record that a built-in consumer has not processed waits until the end.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub read_wait_seconds: BTreeMap<String, f64>,
     /// The fates of acknowledged records, by topic and reader.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fates: Vec<FateRecord>,

@@ -1,4 +1,4 @@
-//! Aggregates the results of a sweep as they arrive. Only the key and the seed of a passing run are kept, so ten thousand
+//! Aggregates the results of a sweep as they arrive. Only the key, the seed and the figures of a passing run are kept, so ten thousand
 //! runs need hardly more memory than ten. Runs may arrive in any order, and more than once.
 
 use std::cmp::Reverse;
@@ -8,7 +8,7 @@ use outcome::{CheckKind, CheckRecord, Checks, RunRecord, Verdict};
 use results::Key;
 use results::explanation::Explanation;
 use results::programs::Warnings;
-use results::sweep::{Line, Signature, Summary};
+use results::sweep::{Line, Signature, Summary, Tables};
 use results::variants::Rows;
 use runner::warnings::{UNCHECKED, WarningCounts};
 use sorted::{Map, Set};
@@ -23,6 +23,7 @@ pub struct Aggregate {
     overall: Counts,
     by_name: Map<String, Counts>,
     rows: Rows,
+    pub(crate) tables: Tables,
     /// Name, seed, continuations and key of the runs that gave another fingerprint when repeated.
     mismatches: Set<(String, u64, String, Key)>,
     failing: Vec<FailedRun>,
@@ -59,6 +60,7 @@ impl Aggregate {
         let renamed = line.name_is_taken.then(|| RunRecord { scenario: line.scenario(), ..line.record.clone() });
         let arguments = format!("run {}", line.run_arguments());
         self.rows.add(renamed.as_ref().unwrap_or(&line.record), arguments, line.system(), line.measures.as_ref());
+        self.tables.add(line);
         if line.same == Some(false) {
             let option = line.guided.as_ref().map(|guided| guided.option.clone()).unwrap_or_default();
             self.mismatches.insert((name.clone(), line.record.seed, option, line.key));
@@ -124,6 +126,7 @@ impl Aggregate {
             checks: overall.checks.clone(),
             flows: overall.flows.clone(),
             signatures: overall.signatures().into_iter().map(|(signature, _)| signature.clone()).collect(),
+            figures: self.tables.finish(),
             variants,
             marks: overall.marks.clone(),
             exemptions: overall.exemptions.clone(),
@@ -340,6 +343,8 @@ pub(crate) mod tests {
             queue_flag: Default::default(),
             system: None,
             measures: None,
+            varied: None,
+            guarantees: None,
             programs: None,
             installed: None,
             states: None,

@@ -5,7 +5,7 @@ use results::sweep::{Line, RESULTS};
 use runner::directory::Draft;
 use runner::error::CliError;
 use runner::files::lines::JsonLines;
-use runner::{Job, Pool, interrupt};
+use runner::{Pool, interrupt};
 use scenario::Continuation;
 
 use crate::items::Item;
@@ -51,10 +51,11 @@ fn explain(
     line: Line,
 ) -> Result<Option<Line>, CliError> {
     let Some(item) = item_of(items, &line)? else { return Ok(None) };
-    let plan = item.scenario.continue_plan(item.scenario.resolve(line.record.seed, None)?, &item.continuations)?;
+    let scenario = &item.configuration.scenario;
+    let plan = scenario.continue_plan(scenario.resolve(line.record.seed, None)?, &item.continuations)?;
     let location = options.location(&item, &plan);
     let draft = Draft::for_plan(&location.directory, &plan.to_toml())?;
-    let job = Job { again: item.again(), ..Job::of_scenario(item.scenario, &plan, options.timeout) };
+    let job = item.job(&plan, options.timeout);
     let workers = pool.workers(options.jobs);
     let mut report = workers[0].run(&job.traced(draft.trace()))?;
     if report.outcome.record.fingerprint != line.record.fingerprint {

@@ -41,7 +41,7 @@ pub fn run_items(
     let folders: Vec<PathBuf> =
         options.corpus.map(Path::to_owned).into_iter().chain([options.out.join(CORPUS)]).collect();
     folders.iter().try_for_each(|folder| corpus::create(folder))?;
-    let scenarios = items.scenarios.iter().map(|(_, scenario)| scenario).collect();
+    let scenarios = items.scenarios.iter().map(|it| &it.scenario).collect();
     let mut search = Search::new(scenarios, items.seeds.clone(), items.shard);
     let mut corpus_states = restore(&mut search, items, &names, options.entries.to_vec());
     let sweep = SweepRuns::new(options, items.total_runs());
@@ -63,7 +63,7 @@ pub fn run_items(
             let observation = observe(&finished);
             let is_kept = search.record(candidate, &observation);
             // A stored failure runs again in every sweep, so that a grown corpus cannot turn a failing command into a pass.
-            let has_chaos = items.scenarios[candidate.scenario].1.chaos.is_some();
+            let has_chaos = items.scenarios[candidate.scenario].scenario.chaos.is_some();
             let is_new_failure = has_chaos && finished.line.signature().is_some_and(|it| signatures.insert(it));
             (runs, failed) = (runs + 1, failed + u64::from(!observation.has_passed));
             if is_kept || is_new_failure || candidate.is_repeated {
@@ -104,7 +104,7 @@ fn restore(search: &mut Search<'_>, items: &Items<'_>, names: &[String], entries
             foreign += 1;
             continue;
         };
-        let (_, scenario) = &items.scenarios[index];
+        let scenario = &items.scenarios[index].scenario;
         match lineage.resolve(scenario).map(|plan| key_of_plan(plan, scenario.variant())) {
             Err(_) => invalid += 1,
             Ok(_) if !observation.has_passed => failed.push((index, lineage)),

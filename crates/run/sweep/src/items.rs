@@ -2,27 +2,53 @@
 
 use std::ops::Range;
 use std::path::Path;
+use std::time::Duration;
 
+use plan::Plan;
 use results::Key;
-use results::sweep::{Extent, Line, Position, RunCommand};
-use runner::directory;
+use results::sweep::{Extent, Line, Position, RunCommand, Varied};
 use runner::error::CliError;
 use runner::resume::{key_of_plan, key_of_scenario};
+use runner::{Job, directory};
 use scenario::{Continuation, Scenario};
 use sorted::Map;
 
-/// One seed of one scenario.
-pub struct Item<'a> {
+/// A scenario with one variant, and with one value of `--vary`.
+pub struct Configuration<'a> {
     /// The scenario's file.
     pub file: &'a Path,
-    pub scenario: &'a Scenario,
+    pub scenario: Scenario,
+    /// The arguments that all its seeds share.
+    pub command: RunCommand,
+    varied: Option<Varied>,
+    /// The variant under which its results are stored.
+    variant: Option<String>,
+}
+
+impl<'a> Configuration<'a> {
+    /// `scenario` and `command` already have the value of `varied`.
+    pub fn new(file: &'a Path, scenario: Scenario, command: RunCommand, varied: Option<Varied>) -> Configuration<'a> {
+        let variant = varied.as_ref().map(Varied::name).or(scenario.variant().map(str::to_owned));
+        Configuration { file, scenario, command, varied, variant }
+    }
+
+    pub(crate) fn variant(&self) -> Option<&str> {
+        self.variant.as_deref()
+    }
+
+    pub(crate) fn varied(&self) -> Option<&Varied> {
+        self.varied.as_ref()
+    }
+}
+
+/// One seed of one configuration.
+pub struct Item<'a> {
+    pub configuration: &'a Configuration<'a>,
     /// The seed of the sweep that the run uses up. A continued plan has the seed of the plan that it continues.
     pub seed: u64,
     /// The changes that a guided sweep made to the plan.
     pub continuations: Vec<Continuation>,
     pub position: Position,
-    /// The arguments that all seeds of the scenario share.
-    pub command: RunCommand,
     /// The arguments of `odradek run` that repeat the run.
     pub arguments: String,
 }
@@ -41,20 +67,23 @@ impl Item<'_> {
 
     /// Returns the key under which the run's result is stored.
     pub fn key(&self) -> Result<Key, CliError> {
-        Ok(key_of_plan(self.scenario.resolve(self.seed, None)?, self.scenario.variant()))
+        Ok(key_of_plan(self.configuration.scenario.resolve(self.seed, None)?, self.configuration.variant()))
+    }
+
+    /// The job that runs the item's plan.
+    pub(crate) fn job<'b>(&'b self, plan: &'b Plan, timeout: Duration) -> Job<'b> {
+        let job = Job::of_scenario(&self.configuration.scenario, plan, timeout);
+        Job { variant: self.configuration.variant(), again: self.again(), ..job }
     }
 }
 
 /// Every scenario with every seed, ordered by seed. Items are created on demand, so the number of seeds does not affect
 /// memory use.
 pub struct Items<'a> {
-    /// Each scenario or variant, with its file.
-    pub scenarios: &'a [(&'a Path, Scenario)],
+    pub scenarios: &'a [Configuration<'a>],
     pub seeds: Range<u64>,
     /// I and N of `--shard I/N`.
     pub shard: (u64, u64),
-    /// Returns the command that runs a file's variant.
-    pub command: &'a (dyn Fn(&Path, Option<&str>) -> RunCommand + Sync),
 }
 
 impl<'a> Items<'a> {
@@ -65,8 +94,8 @@ impl<'a> Items<'a> {
 
     /// Returns the scenarios and seeds of the whole sweep.
     pub fn extent(&self) -> Result<Extent, CliError> {
-        let key = |scenario: &Scenario| scenario.resolve(0, None).map(|plan| key_of_scenario(plan, scenario.variant()));
-        let scenarios = self.scenarios.iter().map(|(_, scenario)| key(scenario)).collect::<Result<_, _>>()?;
+        let key = |it: &Configuration<'_>| it.scenario.resolve(0, None).map(|plan| key_of_scenario(plan, it.variant()));
+        let scenarios = self.scenarios.iter().map(key).collect::<Result<_, _>>()?;
         Ok(Extent { scenarios, seeds: (self.seeds.start, self.seeds.end) })
     }
 
@@ -88,11 +117,10 @@ impl<'a> Items<'a> {
 
     /// Returns the run of the scenario at `index` with this seed.
     pub fn item(&self, index: usize, seed: u64) -> Item<'a> {
-        let (file, scenario) = &self.scenarios[index];
+        let configuration = &self.scenarios[index];
         let position = Position { shard: self.shard, scenario: index };
-        let command = (self.command)(file, scenario.variant());
-        let arguments = command.arguments(seed);
-        Item { file, scenario, seed, continuations: Vec::new(), position, command, arguments }
+        let arguments = configuration.command.arguments(seed);
+        Item { configuration, seed, continuations: Vec::new(), position, arguments }
     }
 
     /// Returns the run of this shard whose result a stored line is. The time does not depend on the number of seeds.
@@ -102,9 +130,9 @@ impl<'a> Items<'a> {
             return Ok(None);
         }
         let first_of_seed = (record.seed - self.seeds.start) * self.scenarios.len() as u64;
-        for (index, (_, scenario)) in self.scenarios.iter().enumerate() {
+        for (index, it) in self.scenarios.iter().enumerate() {
             let is_in_shard = (first_of_seed + index as u64) % shard_count == shard_index;
-            if is_in_shard && scenario.name() == record.scenario && scenario.variant() == record.variant.as_deref() {
+            if is_in_shard && it.scenario.name() == record.scenario && it.variant() == record.variant.as_deref() {
                 let item = self.item(index, record.seed);
                 if item.key()? == line.key {
                     return Ok(Some(item));
@@ -116,10 +144,10 @@ impl<'a> Items<'a> {
 
     /// Returns each scenario's display name, as [`Line::name`] does.
     pub fn names(&self) -> Vec<String> {
-        let name = |((file, scenario), (_, is_taken)): (&(&Path, Scenario), (String, bool))| {
-            let file = if is_taken { format!(" ({})", file.display()) } else { String::new() };
-            let variant = scenario.variant().map(|variant| format!("/{variant}")).unwrap_or_default();
-            format!("{}{file}{variant}", scenario.name())
+        let name = |(it, (_, is_taken)): (&Configuration<'_>, (String, bool))| {
+            let file = if is_taken { format!(" ({})", it.file.display()) } else { String::new() };
+            let variant = it.variant().map(|variant| format!("/{variant}")).unwrap_or_default();
+            format!("{}{file}{variant}", it.scenario.name())
         };
         self.scenarios.iter().zip(self.sources()).map(name).collect()
     }
@@ -134,7 +162,7 @@ impl<'a> Items<'a> {
     /// Returns each scenario's source, and whether the first scenario with its name has another source.
     pub fn sources(&self) -> Vec<(String, bool)> {
         let mut first_sources = Map::new();
-        let source = |(file, scenario): &'a (&Path, Scenario)| {
+        let source = |Configuration { file, scenario, .. }: &'a Configuration<'a>| {
             let source = directory::source_of(file);
             let is_taken = *first_sources.entry(scenario.name()).or_insert_with(|| source.clone()) != source;
             (source, is_taken)
@@ -160,11 +188,12 @@ mod tests {
                 format!("schema = 1\nname = \"{name}\"\nintent = \"i\"\n[cluster]\nbrokers = 1\nzookeepers = 1\n");
             Scenario::parse(name, &text, &Default::default()).unwrap_or_else(|error| panic!("{error}"))
         };
-        let scenarios = [(Path::new("a.toml"), scenario("a")), (Path::new("b.toml"), scenario("b"))];
-        let command =
-            |file: &Path, _: Option<&str>| RunCommand { scenario: file.display().to_string(), options: String::new() };
-        let items = |shard| Items { scenarios: &scenarios, seeds: 3..7, shard, command: &command };
-        let named = |shard| items(shard).iter().map(|it| (it.seed, it.file)).collect::<Vec<_>>();
+        let scenarios = [("a.toml", "a"), ("b.toml", "b")].map(|(file, name)| {
+            let command = RunCommand { scenario: file.to_owned(), options: String::new() };
+            Configuration::new(Path::new(file), scenario(name), command, None)
+        });
+        let items = |shard| Items { scenarios: &scenarios, seeds: 3..7, shard };
+        let named = |shard| items(shard).iter().map(|it| (it.seed, it.configuration.file)).collect::<Vec<_>>();
         let all = named((0, 1));
         let [a, b] = ["a.toml", "b.toml"].map(Path::new);
         assert_eq!(all, [(3, a), (3, b), (4, a), (4, b), (5, a), (5, b), (6, a), (6, b)]);

@@ -24,7 +24,7 @@ use results::sweep::{NO_FAULT, Summary};
 
 pub use self::aggregate::{Aggregate, Counts};
 pub use self::guided::default_seeds;
-pub use self::items::Items;
+pub use self::items::{Configuration, Items};
 pub use self::merge::{merge, merge_for_page};
 pub use self::runs::{SweepOptions, shares_warmup};
 pub use self::session::Session;

@@ -34,6 +34,7 @@ pub fn merge(present: &[&PathBuf], absent: &[&PathBuf]) -> Result<Swept, CliErro
             }
             coverage.add(&line);
             versions.add(&line);
+            aggregate.tables.order_as(&line.extent);
             match line.programs {
                 Some(_) => drop(with_programs.insert(line.key, line)),
                 None => aggregate.add(&line),

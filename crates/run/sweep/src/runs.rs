@@ -52,7 +52,7 @@ impl SweepOptions<'_> {
     /// The directory of a run that has failed.
     pub(crate) fn location(&self, item: &Item<'_>, plan: &Plan) -> Location {
         let (source, name_is_taken) = &self.sources[item.position.scenario];
-        let location = Location::below(self.out, &plan.name, item.scenario.variant(), plan.seed, source.clone());
+        let location = Location::below(self.out, &plan.name, item.configuration.variant(), plan.seed, source.clone());
         location.continued(&item.continuations).among_others(self.out, &plan.to_toml(), *name_is_taken)
     }
 }
@@ -85,9 +85,9 @@ pub fn run_items(
     let runs = SweepRuns::new(options, items.total_runs());
     let run = |worker: &mut Worker, index: usize| {
         let item = items.get(index as u64).expect("the index is below the number of items");
-        let plan = item.scenario.resolve(item.seed, None)?;
-        let is_finished =
-            !finished_keys.is_empty() && finished_keys.contains(&key_of_plan(plan.clone(), item.scenario.variant()));
+        let plan = item.configuration.scenario.resolve(item.seed, None)?;
+        let is_finished = !finished_keys.is_empty()
+            && finished_keys.contains(&key_of_plan(plan.clone(), item.configuration.variant()));
         (!is_finished).then(|| runs.run(worker, &item, &plan)).transpose()
     };
     Pool::new(Some(options.jobs))
@@ -112,12 +112,7 @@ impl<'a> SweepRuns<'a> {
         let SweepOptions { timeout, limits, extent, sources, .. } = self.options;
         let (_, name_is_taken) = &sources[item.position.scenario];
         let checkpoints = self.options.checkpoints.filter(|_| shares_warmup(plan, self.options.is_guided));
-        let job = Job {
-            has_coverage: true,
-            again: item.again(),
-            checkpoints,
-            ..Job::of_scenario(item.scenario, plan, *timeout)
-        };
+        let job = Job { has_coverage: true, checkpoints, ..item.job(plan, *timeout) };
         let mut report = worker.run(&job)?;
         if report.fails_at_start() && limits.stop() {
             errln!("note: {} fails regardless of faults, so no further seed is started", programs::subject(plan));
@@ -138,12 +133,13 @@ impl<'a> SweepRuns<'a> {
         }
         let can_show = |mark: &&String| !plan.original.is_selected() || original::support::can_show(plan, mark);
         let (summary, installed) = report.programs.take().map(|it| (it.summary, it.installed)).unzip();
+        let has_guarantees = job.variant.is_some() && report.outcome.record.verdict != Verdict::Error;
         let line = Line {
             key: key_of_plan(plan.clone(), job.variant),
             commit: build::commit().into(),
             executable: build::executable_hash().into(),
-            file: item.file.display().to_string(),
-            command: Some(item.command.clone()),
+            file: item.configuration.file.display().to_string(),
+            command: Some(item.configuration.command.clone()),
             sometimes: plan.expect.sometimes.iter().filter(can_show).cloned().collect(),
             total: self.total,
             extent: Extent::clone(extent),
@@ -153,6 +149,8 @@ impl<'a> SweepRuns<'a> {
             system: Some(results::system::stored_name(report.outcome.system).into()),
             same: report.same,
             measures: report.outcome.measures,
+            varied: item.configuration.varied().cloned(),
+            guarantees: has_guarantees.then_some(report.outcome.guarantees),
             programs: summary.or(plan.has_processes().then(ProgramSummary::default)),
             installed: None,
             states: None,

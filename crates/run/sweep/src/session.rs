@@ -28,12 +28,17 @@ pub struct Session<'a> {
 }
 
 impl<'a> Session<'a> {
-    pub fn open(items: &'a Items<'a>, options: &'a SweepOptions<'a>) -> Result<Session<'a>, CliError> {
+    /// Passes each stored result that is reused to `on_reused`, once.
+    pub fn open(
+        items: &'a Items<'a>,
+        options: &'a SweepOptions<'a>,
+        on_reused: &mut dyn FnMut(&Line),
+    ) -> Result<Session<'a>, CliError> {
         let (mut freshness, path) = (Freshness::open(options.out)?, options.out.join(RESULTS));
         let (results, aggregate) = match options.is_guided {
             // Stored results lack the times of states, so a guided sweep continues from its corpus instead.
             true => (Results::open(&path, drop)?, Aggregate::default()),
-            false => resume(&path, items, options.extent, options.invalid_files, &mut freshness)?,
+            false => resume(&path, items, options.extent, options.invalid_files, &mut freshness, on_reused)?,
         };
         Ok(Session { items, options, freshness, results, aggregate })
     }
@@ -79,6 +84,7 @@ impl<'a> Session<'a> {
             return Ok(None);
         }
         ended?;
+        aggregate.tables.order_as(extent);
         // A scenario that is named twice runs once.
         let total = items.shard_runs().min(extent::runs([extent]));
         // If the budget ended between two runs, no line says so yet, and a merge would take the sweep for a killed one.
@@ -127,8 +133,19 @@ fn resume(
     extent: &Extent,
     invalid_files: &[String],
     freshness: &mut Freshness,
+    on_reused: &mut dyn FnMut(&Line),
 ) -> Result<(Results, Aggregate), CliError> {
     let mut aggregate = Aggregate::default();
+    let mut reuse = |mut line: Line, scenario: usize| {
+        // The stored line may come from another command with the same plan.
+        let item = items.item(scenario, line.record.seed);
+        line.record.again = item.again();
+        line.command = Some(item.configuration.command.clone());
+        if !aggregate.seen().contains(&line.key) {
+            on_reused(&line);
+        }
+        aggregate.add(&line);
+    };
     let (mut outdated, mut with_programs) = (BTreeMap::new(), BTreeMap::new());
     let mut last_line = None;
     let (mut versions, mut last_of_scenarios) = (LatestVersions::default(), BTreeMap::new());
@@ -138,8 +155,10 @@ fn resume(
         let Ok(Some(item)) = items.find(&line) else { return };
         if !line.is_withdrawn {
             let record = outcome::RunRecord { again: item.again(), ..line.record.clone() };
-            last_of_scenarios
-                .insert(item.position.scenario, Line { record, command: Some(item.command), ..line.clone() });
+            last_of_scenarios.insert(
+                item.position.scenario,
+                Line { record, command: Some(item.configuration.command.clone()), ..line.clone() },
+            );
         }
         if !invalid_files.is_empty() {
             last_line = Some(line.clone());
@@ -147,14 +166,14 @@ fn resume(
         if !items.includes_runs_before(&line, extent) {
             (line.states, line.guided) = (None, None);
         }
-        let Some(programs) = &line.programs else { return aggregate.add(&line) };
+        let Some(programs) = &line.programs else { return reuse(line, item.position.scenario) };
         match freshness.check(&programs.files, line.installed) {
             _ if line.is_withdrawn => drop(with_programs.remove(&line.key)),
-            Ok(()) => _ = with_programs.entry(line.key).or_insert(line),
+            Ok(()) => _ = with_programs.entry(line.key).or_insert((line, item.position.scenario)),
             Err(changed) => drop(outdated.insert(line.key, changed)),
         }
     })?;
-    with_programs.values().for_each(|line| aggregate.add(line));
+    with_programs.into_values().for_each(|(line, scenario)| reuse(line, scenario));
     // A file that was changed back has nothing left to run, and a merge takes the version of the last line for the current one.
     for last in last_of_scenarios.into_values().filter(|last| !versions.includes(last)) {
         results.append(&last)?;

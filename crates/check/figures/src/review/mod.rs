@@ -13,17 +13,20 @@ use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 
 use ::outcome::RunRecord;
-use ::outcome::guarantees::{Guarantees, Requests};
+use ::outcome::guarantees::{Change, Guarantees, Requests};
 use plan::Plan;
 use serde::Serialize;
 use trace::Event;
 
-pub use self::figures::Figures;
 pub use self::outputs::changed_outputs;
 pub use self::weaker_tests::weaker_tests;
+use crate::table::{Figures, Series, Table};
+use crate::text::first_and_more;
 
 /// The number of changed settings and files that get a row each.
 const MAX_SETTINGS: usize = 12;
+/// The number of new warnings that get a row each.
+const MAX_WARNINGS: usize = 3;
 
 /// The judgement of a row or of a whole review, from the best to the worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
@@ -51,7 +54,7 @@ impl Judgement {
     }
 }
 
-/// The kinds of row, in the order in which they are shown.
+/// The kinds of row. Rows that do not decide the review are shown in this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Kind {
@@ -78,7 +81,7 @@ pub struct Row {
     pub name: String,
     /// The value in the base, and after the change. Both are empty for a file or a warning.
     pub values: [String; 2],
-    /// The risk of a weaker guarantee.
+    /// The risk of a weaker guarantee, the owners of a setting that several have, or the doubt about a figure.
     pub note: Option<String>,
     /// The seed in which a figure differs most, if several were run.
     pub seed: Option<u64>,
@@ -143,10 +146,12 @@ impl Side {
 /// The differences between two sides.
 #[derive(Clone, PartialEq, Debug, Default, Serialize)]
 pub struct Review {
-    /// The causes first, and then the effects.
+    /// The reasons for the judgement first, then the causes, and then the other effects.
     pub rows: Vec<Row>,
     /// The number of pairs of runs behind the figures.
     pub runs: usize,
+    /// All figures of both sides.
+    pub figures: Table,
 }
 
 impl Review {
@@ -157,25 +162,31 @@ impl Review {
         let mut rows = settings::shorten(settings, MAX_SETTINGS);
         rows.extend(guarantee_rows(&base.guarantees, &new.guarantees));
         let warnings = new.warnings.difference(&base.warnings);
-        rows.extend(warnings.map(|warning| Row::new(Kind::Warning, warning.clone(), Default::default())));
+        let warnings = warnings.map(|warning| Row::new(Kind::Warning, warning.clone(), Default::default()));
+        rows.extend(truncate(warnings.collect(), MAX_WARNINGS));
         rows.extend(figures::rows(&base.runs, &new.runs));
-        let mut review = Review { rows, runs: base.runs.len().min(new.runs.len()) };
-        if has_other_trial || review.judgement() == Judgement::Worse {
+        let runs = base.runs.len().min(new.runs.len());
+        let [of_base, of_new] = [base, new].map(|side| {
+            let mut series = Series::default();
+            side.runs[..runs].iter().for_each(|figures| series.add(figures, ""));
+            series
+        });
+        let figures = Table::new(&[("base".to_owned(), &of_base), ("new".to_owned(), &of_new)]);
+        let mut review = Review { rows: Vec::new(), runs, figures }.with(rows);
+        if has_other_trial {
             review.withdraw_improvements();
         }
         review
     }
 
-    /// Adds rows, each after the others of its kind.
+    /// Adds rows.
     #[must_use]
     pub fn with(mut self, rows: Vec<Row>) -> Review {
-        for row in rows {
-            let place = self.rows.iter().position(|it| it.kind > row.kind.max(Kind::File));
-            self.rows.insert(place.unwrap_or(self.rows.len()), row);
-        }
+        self.rows.extend(rows);
         if self.judgement() == Judgement::Worse {
             self.withdraw_improvements();
         }
+        self.sort();
         self
     }
 
@@ -184,6 +195,14 @@ impl Review {
         let improved =
             self.rows.iter_mut().filter(|row| (row.kind, row.judgement) == (Kind::Figure, Judgement::Better));
         improved.for_each(|row| row.judgement = Judgement::Different);
+        self.sort();
+    }
+
+    fn sort(&mut self) {
+        let judgement = self.judgement();
+        let is_reason = |row: &Row| row.judgement == judgement && judgement > Judgement::Different;
+        // Settings and files keep their common order, in which the faults come last.
+        sorted::sort_by_key(&mut self.rows, |row| (!is_reason(row), row.kind.max(Kind::File)));
     }
 
     /// The worst judgement of a row.
@@ -196,7 +215,7 @@ impl Review {
         match self.runs {
             0 => Some("The figures are not compared, because a run has no verdict.json.".to_owned()),
             1 => None,
-            runs => Some(format!("Counts are sums over {runs} seeds, and times are medians.")),
+            runs => Some(format!("Each figure has the median / worst of {runs} seeds.")),
         }
     }
 
@@ -206,16 +225,33 @@ impl Review {
     }
 }
 
-/// The rows of the guarantees that differ.
-pub fn guarantee_rows(base: &Guarantees, new: &Guarantees) -> Vec<Row> {
-    let row = |change: ::outcome::guarantees::Change| Row {
+/// The rows of the guarantees that differ. Subjects with the same change share one.
+fn guarantee_rows(base: &Guarantees, new: &Guarantees) -> Vec<Row> {
+    let mut groups: Vec<(Change, Vec<String>)> = Vec::new();
+    for change in base.changes(new) {
+        let subject = change.subject.clone();
+        match groups.iter_mut().find(|(first, _)| first.aspect == change.aspect && first.values == change.values) {
+            Some((_, subjects)) => subjects.push(subject),
+            None => groups.push((change, vec![subject])),
+        }
+    }
+    let row = |(change, subjects): (Change, Vec<String>)| Row {
         judgement: match change.strength {
             Ordering::Less => Judgement::Worse,
             Ordering::Equal => Judgement::Different,
             Ordering::Greater => Judgement::Better,
         },
         note: change.strength.is_lt().then(|| change.risk.to_owned()),
-        ..Row::new(Kind::Guarantee, change.name, change.values)
+        ..Row::new(Kind::Guarantee, format!("{}: {}", first_and_more(&subjects), change.aspect), change.values)
     };
-    base.changes(new).into_iter().map(row).collect()
+    groups.into_iter().map(row).collect()
+}
+
+/// Keeps at most `limit` rows, of which the last counts the others.
+fn truncate(mut rows: Vec<Row>, limit: usize) -> Vec<Row> {
+    if rows.len() > limit {
+        let (kind, others) = (rows[0].kind, rows.drain(limit - 1..).count());
+        rows.push(Row::new(kind, format!("... and {others} more"), Default::default()));
+    }
+    rows
 }

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use plan::Plan;
 use toml::Value;
 
-use super::{Kind, Row, Side};
+use super::{Kind, Row, Side, truncate};
+use crate::text::first_and_more;
 
 /// The keys that describe a plan, or say where it is.
 const IGNORED: [&str; 6] = ["name", "intent", "note", "schedule_seed", "dir", "hashes"];
@@ -16,9 +17,43 @@ const LOAD: [&str; 4] = ["rate", "bursts", "process", "fails"];
 /// Stands for a key that a plan does not give.
 const UNSET: &str = "(not set)";
 
+/// The path of a setting.
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Path {
+    text: String,
+    /// The path with `*` for the name of its topic, queue or client.
+    pattern: String,
+    /// That name.
+    owner: Option<String>,
+}
+
+impl Path {
+    fn key(&self, key: &str) -> Path {
+        let join = |path: &str| if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") };
+        Path { text: join(&self.text), pattern: join(&self.pattern), owner: self.owner.clone() }
+    }
+
+    fn element(&self, name: &str) -> Path {
+        match self.owner {
+            Some(_) => self.key(name),
+            None => Path { pattern: self.key("*").pattern, owner: Some(name.to_owned()), ..self.key(name) },
+        }
+    }
+}
+
+/// The rows of the settings and files that differ. Topics or clients with the same change share one.
 pub(super) fn changes(base: &Side, new: &Side) -> Vec<Row> {
-    let settings = differing([&base.plan, &new.plan].map(settings));
-    let settings = settings.map(|(path, values)| Row::new(Kind::Setting, path, values));
+    let mut groups = BTreeMap::<_, Vec<Path>>::new();
+    for (path, values) in differing([&base.plan, &new.plan].map(settings)) {
+        groups.entry((path.pattern.clone(), values)).or_default().push(path);
+    }
+    let settings = groups.into_iter().map(|((pattern, values), paths)| match paths.as_slice() {
+        [only] => Row::new(Kind::Setting, only.text.clone(), values),
+        _ => {
+            let owners: Vec<String> = paths.into_iter().filter_map(|path| path.owner).collect();
+            Row { note: Some(format!("for {}", first_and_more(&owners))), ..Row::new(Kind::Setting, pattern, values) }
+        }
+    });
     // Only one side may have read a file because of another change, or because of its timing.
     let files = differing([base, new].map(files)).filter(|(_, hashes)| hashes.iter().all(|hash| hash != UNSET));
     settings.chain(files.map(|(name, _)| Row::new(Kind::File, name, Default::default()))).collect()
@@ -38,16 +73,12 @@ pub(super) fn shorten(mut rows: Vec<Row>, limit: usize) -> Vec<Row> {
         rows.retain(|row| !is_drawn(row));
     }
     sorted::sort_by_key(&mut rows, is_part_of_trial);
-    if rows.len() > limit {
-        let others = rows.drain(limit - 1..).count();
-        rows.push(Row::new(Kind::Setting, format!("... and {others} more"), Default::default()));
-    }
-    rows
+    truncate(rows, limit)
 }
 
-fn differing(sides: [BTreeMap<String, String>; 2]) -> impl Iterator<Item = (String, [String; 2])> {
-    let keys: BTreeSet<String> = sides.iter().flat_map(BTreeMap::keys).cloned().collect();
-    let values = move |key: String| {
+fn differing<Key: Ord + Clone>(sides: [BTreeMap<Key, String>; 2]) -> impl Iterator<Item = (Key, [String; 2])> {
+    let keys: BTreeSet<Key> = sides.iter().flat_map(BTreeMap::keys).cloned().collect();
+    let values = move |key: Key| {
         let values = sides.each_ref().map(|side| side.get(&key).map_or(UNSET, String::as_str).to_owned());
         (key, values)
     };
@@ -59,35 +90,34 @@ fn files(side: &Side) -> BTreeMap<String, String> {
     hashes.filter(|(name, _)| !name.ends_with('/')).map(|(name, hash)| (name.clone(), hash.clone())).collect()
 }
 
-fn settings(plan: &Plan) -> BTreeMap<String, String> {
+fn settings(plan: &Plan) -> BTreeMap<Path, String> {
     let (mut settings, text) = (BTreeMap::new(), plan.document().anonymous());
-    add(&mut settings, "", &Value::Table(text.parse().expect("a plan is written as valid TOML")));
+    add(&mut settings, &Path::default(), &Value::Table(text.parse().expect("a plan is written as valid TOML")));
     settings
 }
 
-fn add(settings: &mut BTreeMap<String, String>, path: &str, value: &Value) {
-    let below = |key: &str| if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") };
+fn add(settings: &mut BTreeMap<Path, String>, path: &Path, value: &Value) {
     match value {
         Value::Table(table) => {
             // Deeper keys are the user's own, such as the names of variables and fields.
-            let is_ignored = |key: &str| IGNORED.contains(&key) && path.matches('.').count() < 2;
+            let is_ignored = |key: &str| IGNORED.contains(&key) && path.text.matches('.').count() < 2;
             for (key, value) in table.iter().filter(|(key, _)| !is_ignored(key)) {
-                add(settings, &below(key), value);
+                add(settings, &path.key(key), value);
             }
         }
         // A fault is one row, since its keys mean little alone.
-        Value::Array(faults) if path == "fault" => faults.iter().filter_map(Value::as_table).for_each(|fault| {
+        Value::Array(faults) if path.text == "fault" => faults.iter().filter_map(Value::as_table).for_each(|fault| {
             let keys = fault.iter().filter(|(key, _)| !["id", "kind"].contains(&key.as_str()));
             let keys =
                 fault.get("kind").map(text).into_iter().chain(keys.map(|(key, it)| format!("{key}={}", text(it))));
-            settings.insert(below(&fault.get("id").map(text).unwrap_or_default()), Vec::from_iter(keys).join(" "));
+            settings.insert(path.key(&fault.get("id").map(text).unwrap_or_default()), Vec::from_iter(keys).join(" "));
         }),
         Value::Array(tables) if !tables.is_empty() && tables.iter().all(Value::is_table) => {
             for (index, table) in tables.iter().enumerate() {
-                add(settings, &below(&table.get("name").map_or(index.to_string(), text)), table);
+                add(settings, &path.element(&table.get("name").map_or(index.to_string(), text)), table);
             }
         }
-        _ => _ = settings.insert(path.to_owned(), text(value)),
+        _ => _ = settings.insert(path.clone(), text(value)),
     }
 }
 

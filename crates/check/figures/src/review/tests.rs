@@ -27,9 +27,9 @@ fn labels(review: &Review) -> Vec<String> {
 fn a_weaker_guarantee_is_worse_although_the_figures_improve() {
     let review = Review::of(&side(None, 3), &side(Some("producer.shop.config.acks=1"), 0));
     let expected = [
-        "setting producer.shop.config.acks",
         "WEAKER shop writes orders: acks",
         "WEAKER shop writes orders: idempotence",
+        "setting producer.shop.config.acks",
         "warning producer.shop: min.insync.replicas of `orders` does not apply to `shop`, which has acks=1",
         "differs crash points that fail",
     ];
@@ -42,4 +42,21 @@ fn an_improvement_is_better_unless_the_faults_have_changed() {
     assert_eq!(judge("producer.shop.config.linger.ms=20"), Judgement::Better);
     assert_eq!(judge("fault=[]"), Judgement::Different);
     assert_eq!(Review::of(&side(None, 0), &side(Some("intent=b"), 0)).judgement(), Judgement::Same);
+}
+
+#[test]
+fn the_same_change_of_many_topics_is_one_row_and_follows_the_harm() {
+    let with_min_isr = |min_isr: u32, failed_cells| {
+        let topic =
+            |name| format!("{{ name = '{name}', replication = 3, config = {{ min.insync.replicas = {min_isr} }} }}");
+        side(Some(&format!("topic=[{}]", ["orders", "a.b", "c"].map(topic).join(", "))), failed_cells)
+    };
+    let review = Review::of(&with_min_isr(1, 0), &with_min_isr(2, 3));
+    let expected = [
+        "WORSE crash points that fail",
+        "setting topic.*.config.min.insync.replicas",
+        "stronger topic orders and 2 more: min.insync.replicas",
+    ];
+    assert_eq!(labels(&review), expected);
+    assert_eq!(review.rows[1].note.as_deref(), Some("for a.b and 2 more"));
 }

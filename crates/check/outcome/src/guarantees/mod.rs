@@ -4,6 +4,7 @@
 
 mod aspects;
 mod checks;
+mod extremes;
 mod kafka;
 mod listing;
 mod queue;
@@ -38,6 +39,10 @@ pub struct Guarantees(Vec<Guarantee>);
 pub struct Change {
     /// The subject and the aspect, such as `billing writes invoices: acks`.
     pub name: String,
+    /// The first part of the name.
+    pub subject: String,
+    /// The second part of the name.
+    pub aspect: &'static str,
     /// The earlier and the later value.
     pub values: [String; 2],
     /// `Less` if the later value is weaker. `Equal` if neither is.
@@ -75,7 +80,8 @@ impl Guarantees {
             let [old, new] = [self.value(guarantee, aspect)?, later.value(guarantee, aspect)?];
             let strength = aspect.rank(new).zip(aspect.rank(old)).map_or(Ordering::Equal, |(new, old)| new.cmp(&old));
             let name = format!("{}: {}", guarantee.subject, guarantee.aspect);
-            (old != new).then(|| Change { name, values: [old.into(), new.into()], strength, risk: aspect.risk })
+            let (subject, values) = (guarantee.subject.clone(), [old.into(), new.into()]);
+            (old != new).then_some(Change { name, subject, aspect: aspect.name, values, strength, risk: aspect.risk })
         };
         self.0.iter().chain(added).filter_map(change).collect()
     }

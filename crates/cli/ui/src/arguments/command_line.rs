@@ -96,6 +96,10 @@ fn change_arguments(changes: &Changes) -> Vec<String> {
 /// Hides the value of a `--set` that gives a secret, since commands are printed and stored.
 fn without_password(set: &str) -> String {
     let (path, value) = set.split_once('=').map_or((set, ""), |(path, value)| (path.trim(), value));
-    let has_secret = plan::secrets::Document::of_value(path, value.trim()).values().next().is_some();
-    if has_secret || path.starts_with("secret.") { format!("{path}=(hidden)") } else { set.to_owned() }
+    if is_secret(path, value) { format!("{path}=(hidden)") } else { set.to_owned() }
+}
+
+/// Whether a value that is set at this path is or has a secret.
+pub fn is_secret(path: &str, value: &str) -> bool {
+    path.starts_with("secret.") || plan::secrets::Document::of_value(path, value.trim()).values().next().is_some()
 }

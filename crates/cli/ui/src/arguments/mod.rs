@@ -10,6 +10,7 @@ mod stored;
 mod sweep;
 mod test;
 mod values;
+mod vary;
 
 use std::ops::Range;
 use std::path::PathBuf;
@@ -26,6 +27,7 @@ pub use stored::{Diff, Export, Format, Redact, Report, Show, View};
 pub use sweep::{Accept, Merge, Sweep};
 pub use test::Test;
 use values::{duration, seed, seeds};
+pub use vary::Vary;
 
 use crate::deployment_files::kafka::SettingsFile;
 

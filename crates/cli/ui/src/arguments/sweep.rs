@@ -9,7 +9,7 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use results::crash_points::Failure;
 
 use super::values::{duration, seeds, shard};
-use super::{Changes, Variants};
+use super::{Changes, Variants, Vary};
 
 /// `odradek sweep`
 #[derive(Args)]
@@ -47,6 +47,10 @@ pub struct Sweep {
     pub corpus: Option<PathBuf>,
     #[command(flatten)]
     pub variants: Variants,
+    /// Run each seed with each of these values, as in topic.orders.partitions=3,6,12, and compare them. Takes only the default variant, if
+    /// the scenario has one.
+    #[arg(long, value_name = "PATH=A,B,C", value_parser = Vary::parse, conflicts_with_all = ["guided", "crash_points"])]
+    pub vary: Option<Vary>,
     /// The number of worker processes; default: one per core.
     #[arg(long, short, value_name = "N", help_heading = "Limits")]
     pub jobs: Option<usize>,
@@ -79,7 +83,7 @@ pub struct Sweep {
     /// Start your services afresh in every run, instead of resuming them from checkpoints.
     #[arg(long, help_heading = "Crash points")]
     pub no_checkpoints: bool,
-    /// Also print the evidence for each finding, and more commands to try.
+    /// Also print the evidence for each finding, more figures, and more commands to try.
     #[arg(long, short, help_heading = "Results")]
     pub verbose: bool,
     /// Print one JSON object per run, and a summary at the end, instead of text.
@@ -105,7 +109,7 @@ pub struct Merge {
     /// Exit with status 0 if no check failed, even if some checks could not be made.
     #[arg(long)]
     pub allow_incomplete: bool,
-    /// Also print the evidence for each finding, and more commands to try.
+    /// Also print the evidence for each finding, more figures, and more commands to try.
     #[arg(long, short)]
     pub verbose: bool,
     /// Print the summary as one JSON object.

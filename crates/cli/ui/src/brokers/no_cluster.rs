@@ -54,11 +54,11 @@ mod tests {
         (View::of(&plan).print_topology)(&mut printed, &plan).unwrap();
         (View::of(&plan).print_state)(&mut printed, ClusterState::default(), None).unwrap();
         assert!(printed.is_empty());
-        let mut rows = results::variants::Rows::default();
-        let record = RunRecord { variant: Some("slow".into()), ..examples::hung() };
-        rows.add(&record, "run a.toml".into(), cluster_system(&plan), None);
-        let text = crate::screens::variants::render_sweep(&rows.finish(), "odradek");
-        assert!(text.contains("slow") && text.contains("0 of 1"), "{text}");
+        let mut series = figures::table::Series::default();
+        series.add(&figures::table::Figures::of(&examples::hung()), "run a.toml");
+        let table = figures::table::Table::new(&[("slow".to_owned(), &series)]);
+        let text = crate::screens::figures::render_sweep(&[table], "odradek", true).render(false);
+        assert!(text.contains("slow") && text.contains("1 of 1"), "{text}");
         assert_names_no_cluster(&text);
     }
 

@@ -47,7 +47,7 @@ pub fn diff(arguments: &Diff) -> Result<Status, CliError> {
         let mut screen = Screen::default();
         if let Some(review) = review.filter(|review| !equal || review.judgement() != Judgement::Same) {
             screen.blank();
-            screens::review::rows(&mut screen, &review, ["left", "right"]);
+            screens::review::add(&mut screen, &review, ["left", "right"]);
         }
         let lanes = screens::lanes::stacked([("left", &runs[0]), ("right", &runs[1])]);
         if !lanes.is_empty() {

@@ -5,8 +5,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anstyle::Style;
+use figures::table::{Figures, Series, Table};
 use outcome::{Conclusion, RunRecord, ViolationRecord};
-use plan::{Plan, System};
+use plan::Plan;
 use runner::directory::{Draft, Location, PLAN, continue_option};
 use runner::error::CliError;
 use runner::report::main_violation;
@@ -17,11 +18,10 @@ use super::several;
 use super::several::FileStatuses;
 use crate::arguments::command_line::{crash_points_command, program, run_command, sweep_command};
 use crate::arguments::{Changes, RUN_TIMEOUT, Run, TraceMode, Variants};
-use crate::brokers::cluster_system;
 use crate::input::originals;
 use crate::input::source::is_standard_input;
 use crate::output::Screen;
-use crate::screens::{result, systems, variants};
+use crate::screens::result;
 use crate::{input, output};
 
 /// The timeout of a command that has no `--timeout`.
@@ -236,20 +236,7 @@ fn compare_variants(arguments: &Run, path: &Path, variants: &[Case]) -> Result<C
         let mut screen = Screen::default();
         screen.paragraph(Style::new().bold(), "", &format!("{}, seed {}: {}", first.name, first.seed, first.intent));
         screen.blank();
-        let mut rows = results::variants::Rows::default();
-        for (case, done) in variants.iter().zip(&done) {
-            rows.add(
-                &done.report.outcome.record,
-                done.again.clone(),
-                cluster_system(&case.plan),
-                done.report.outcome.measures.as_ref(),
-            );
-        }
-        if variants[0].job().is_measured {
-            compare_systems(&mut screen, &rows.finish());
-        } else if let Some(system) = variants.iter().find_map(|case| cluster_system(&case.plan)) {
-            compare_settings(&mut screen, system, &rows.finish(), &done, arguments.verbose);
-        }
+        add_figures(&mut screen, &done, arguments.verbose);
         for sim::Outcome { record, warnings, .. } in done.iter().map(|done| &done.report.outcome) {
             result::warnings(&mut screen, &format!("{}: ", record.variant.as_deref().unwrap_or_default()), warnings);
         }
@@ -290,30 +277,25 @@ fn add_programs(screen: &mut Screen, done: &[FinishedRun]) {
     result::program_warnings(screen, &warnings);
 }
 
-/// Adds the table of variants on different systems.
-fn compare_systems(screen: &mut Screen, rows: &[results::variants::Row]) {
-    let text = systems::render_single_seed(&rows.iter().collect::<Vec<_>>());
-    for (index, line) in text.lines().enumerate() {
-        screen.line(if index < systems::HEADER_LINES { Style::new().bold() } else { Style::new() }, line);
-    }
-    screen.blank();
-}
-
-/// Adds the tables of variants on one system.
-fn compare_settings(
-    screen: &mut Screen,
-    system: System,
-    rows: &[results::variants::Row],
-    done: &[FinishedRun],
-    verbose: bool,
-) {
-    let records: Vec<&RunRecord> = done.iter().map(|done| &done.report.outcome.record).collect();
-    screen.table(&variants::render_single_seed(system, rows));
+/// Adds the table of the variants' figures, and that of their queues if the broker chooses among several.
+fn add_figures(screen: &mut Screen, done: &[FinishedRun], verbose: bool) {
+    let outcomes: Vec<&sim::Outcome> = done.iter().map(|done| &done.report.outcome).collect();
+    let series_of = |outcome: &&sim::Outcome| {
+        let mut series = Series::default();
+        series.add(&Figures::of_variant(&outcome.record, outcome.measures.as_ref()), "");
+        series.add_guarantees(outcome.system, &outcome.guarantees);
+        series
+    };
+    let series: Vec<Series> = outcomes.iter().map(series_of).collect();
+    let names = outcomes.iter().map(|outcome| outcome.record.variant.clone().unwrap_or_default());
+    screen.append(crate::screens::figures::render(&Table::new(&Vec::from_iter(names.zip(&series))), verbose));
     result::note_missing_confirms(screen, done.iter().map(|done| &done.report));
     screen.blank();
-    let routing = (results::variants::readers(system).routing_table)(&records);
-    let reports: Vec<&Report> = done.iter().map(|done| &done.report).collect();
-    for table in routing.into_iter().chain(variants::reader_tables(&reports, verbose)) {
+    let Some(system) = outcomes.iter().find_map(|outcome| outcome.system) else { return };
+    let records: Vec<&RunRecord> = outcomes.iter().map(|outcome| &outcome.record).collect();
+    if outcomes.iter().all(|outcome| outcome.measures.is_none())
+        && let Some(table) = (results::variants::readers(system).routing_table)(&records)
+    {
         screen.table(&table);
         screen.blank();
     }

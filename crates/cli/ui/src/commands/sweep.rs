@@ -5,15 +5,15 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use results::crash_points::name_of;
-use results::sweep::{RESULTS, Summary};
+use results::sweep::{Line, RESULTS, Summary, Varied};
 use runner::error::CliError;
 use runner::{Checkpoints, Limits, Status, directory};
 use scenario::Scenario;
 use sorted::Set;
-use sweep::{Items, Session, SweepOptions, Swept, corpus, ledger, shares_warmup};
+use sweep::{Configuration, Items, Session, SweepOptions, Swept, corpus, ledger, shares_warmup};
 
-use crate::arguments::command_line::{command_without_seed, program};
-use crate::arguments::{Changes, LONG_TIMEOUT, Merge, Sweep, Variants};
+use crate::arguments::command_line::{command_without_seed, is_secret, program};
+use crate::arguments::{Changes, LONG_TIMEOUT, Merge, Sweep, Variants, Vary};
 use crate::input::originals;
 use crate::screens::junit::JUNIT;
 use crate::screens::{junit, markdown};
@@ -27,7 +27,14 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
     }
     ledger::read(&arguments.ledger)?;
     let files = input::scenario_files(&arguments.scenarios)?;
-    let Loaded { scenarios, invalid } = load(arguments, &files)?;
+    let (scenarios, invalid) = match &arguments.vary {
+        Some(vary) => (load_varied(arguments, &files, vary)?, Vec::new()),
+        None => {
+            let Loaded { scenarios, invalid } = load(arguments, &files)?;
+            let scenarios = scenarios.into_iter().map(|(file, it)| configuration(file, it, &arguments.changes, None));
+            (scenarios.collect(), invalid)
+        }
+    };
     // A cache is empty before its first use, so a corpus need not exist.
     let corpus = arguments.corpus.as_deref();
     let entries = corpus.filter(|folder| folder.exists()).map(corpus::read).transpose()?.unwrap_or_default();
@@ -36,11 +43,10 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
         scenarios: &scenarios,
         seeds: arguments.seeds.clone().unwrap_or_else(|| sweep::default_seeds(&entries)),
         shard: (shard_index as u64, shard_count as u64),
-        command: &|file, variant| command_without_seed(file, &arguments.changes, variant, None),
     };
     let extent = items.extent()?;
     // A test of a program may run only sweeps, and would pass silently if no flow checked its work.
-    let plans: Vec<_> = scenarios.iter().map(|(_, scenario)| scenario.resolve(0, None)).collect::<Result<_, _>>()?;
+    let plans: Vec<_> = scenarios.iter().map(|it| it.scenario.resolve(0, None)).collect::<Result<_, _>>()?;
     input::warn(plans.iter().filter(|plan| plan.has_processes()));
     let out = arguments.out.clone().unwrap_or_else(|| Path::new("runs").join("sweep"));
     arguments.junit.as_deref().map(|path| output::check(path, JUNIT)).transpose()?;
@@ -74,18 +80,23 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
             entries: &entries,
             invalid_files: &invalid_files,
         };
-        let session = Session::open(&items, &options)?;
-        // Opening the results may have created the same file that --junit names.
-        arguments.junit.as_deref().map(output::refuse_input).transpose()?;
         let mut stdout = output::stdout();
-        let swept = session.run(&mut |line| {
-            if arguments.json
-                && (line.programs.is_none() || printed.insert((line.key, line.record.fingerprint.clone())))
-            {
+        let mut print = |line: &Line| -> Result<(), CliError> {
+            if arguments.json && printed.insert((line.key, line.record.fingerprint.clone())) {
                 stdout.write_all(directory::sweep_line(line)?.as_bytes())?;
             }
             Ok(())
+        };
+        let mut has_printed = Ok(());
+        let session = Session::open(&items, &options, &mut |line| {
+            if has_printed.is_ok() {
+                has_printed = print(line);
+            }
         })?;
+        has_printed?;
+        // Opening the results may have created the same file that --junit names.
+        arguments.junit.as_deref().map(output::refuse_input).transpose()?;
+        let swept = session.run(&mut print)?;
         let Some(mut swept) = swept else { return Ok(Status::Broken) };
         report.print_counts(&mut stdout, &swept)?;
         swept.explain_worst(&items, &options)?;
@@ -95,18 +106,18 @@ pub fn sweep(arguments: &Sweep) -> Result<Status, CliError> {
 }
 
 /// Names the files of which no swept variant has `[chaos]`, since their seeds change only the timing.
-fn describe_undrawn_faults(scenarios: &[(&Path, Scenario)]) -> Vec<String> {
+fn describe_undrawn_faults(scenarios: &[Configuration<'_>]) -> Vec<String> {
     let (mut warnings, mut without_chaos) = (Vec::new(), Vec::new());
-    for variants in scenarios.chunk_by(|(one, _), (next, _)| one == next) {
-        if variants.iter().any(|(_, variant)| variant.chaos.is_some()) {
+    for variants in scenarios.chunk_by(|one, next| one.file == next.file) {
+        if variants.iter().any(|variant| variant.scenario.chaos.is_some()) {
             continue;
         }
-        let scenario = &variants[0].1;
+        let scenario = &variants[0].scenario;
         let draws = |name: &&String| scenario.with_variant(name).is_ok_and(|variant| variant.chaos.is_some());
         let built_in = scenario.has_built_in_search().then(|| scenario::SEARCH.to_owned());
         match scenario.variants.iter().map(|variant| &variant.name).chain(&built_in).find(draws) {
             Some(other) => warnings.push(format!(
-                "no faults were drawn for {}; its variant `{other}` draws them: leave --variant out",
+                "no faults were drawn for {}; its variant `{other}` draws them: pass --variant {other}",
                 name_of(scenario.name(), scenario.variant())
             )),
             None => without_chaos.push(scenario.name().to_owned()),
@@ -141,10 +152,7 @@ pub(super) fn load<'a>(arguments: &Sweep, files: &'a [PathBuf]) -> Result<Loaded
         }
         let variants = input::variants(path, &arguments.changes, &choice);
         match variants.and_then(|variants| prepare_originals(arguments, &variants).map(|()| variants)) {
-            Ok(variants) if variants.iter().any(Scenario::is_plan) => {
-                let message = format!("error: {} is a plan: it has one seed; use `odradek replay`", path.display());
-                return Err(CliError::input(message));
-            }
+            Ok(variants) if variants.iter().any(Scenario::is_plan) => return Err(plan_error(path)),
             Ok(mut variants) => {
                 if !arguments.crash_points {
                     add_built_in_search(&mut variants);
@@ -181,6 +189,49 @@ fn add_built_in_search(variants: &mut Vec<Scenario>) {
             errln!("note: {} is swept without the built-in variant `search`, which gives this {error}", scenario.name())
         }
     }
+}
+
+fn plan_error(file: &Path) -> CliError {
+    CliError::input(format!("error: {} is a plan: it has one seed; use `odradek replay`", file.display()))
+}
+
+/// Loads the chosen variants of one scenario with each value.
+fn load_varied<'a>(arguments: &Sweep, files: &'a [PathBuf], vary: &Vary) -> Result<Vec<Configuration<'a>>, CliError> {
+    let [file] = files else {
+        return Err(CliError::input(format!("error: --vary needs one scenario, and {} are given", files.len())));
+    };
+    if vary.values.iter().any(|value| is_secret(&vary.path, value)) {
+        let help = "its values would be the names of rows and folders. Write a [[variant]] for each";
+        return Err(CliError::input(format!("error: --vary cannot change the secret {}: {help}", vary.path)));
+    }
+    let (source, mut configurations) = (input::source::Source::find(file)?, Vec::new());
+    for value in &vary.values {
+        let mut changes = arguments.changes.clone();
+        changes.set.push(format!("{}={value}", vary.path));
+        let variants = input::variants_of(&source, &changes, &arguments.variants)?;
+        if variants.iter().any(Scenario::is_plan) {
+            return Err(plan_error(file));
+        }
+        prepare_originals(arguments, &variants)?;
+        for (index, scenario) in variants.into_iter().enumerate() {
+            let variant = scenario.variant().map(str::to_owned);
+            let varied = Varied { path: vary.path.clone(), value: value.clone(), variant };
+            configurations.push((index, configuration(file, scenario, &changes, Some(varied))));
+        }
+    }
+    // The values of one variant are neighbours in the table.
+    sorted::sort_by_key(&mut configurations, |(index, _)| *index);
+    Ok(configurations.into_iter().map(|(_, configuration)| configuration).collect())
+}
+
+fn configuration<'a>(
+    file: &'a Path,
+    scenario: Scenario,
+    changes: &Changes,
+    varied: Option<Varied>,
+) -> Configuration<'a> {
+    let command = command_without_seed(file, changes, scenario.variant(), None);
+    Configuration::new(file, scenario, command, varied)
 }
 
 /// Prepares the originals for the sweep's first seed.

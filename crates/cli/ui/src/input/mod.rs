@@ -75,16 +75,19 @@ fn parse(source: &Source, changes: &Changes, variant: Option<&str>) -> Result<Sc
 
 /// Loads a scenario once for each chosen variant, or once if it has none. Also resolves its images.
 pub fn variants(path: &Path, changes: &Changes, choice: &Variants) -> Result<Vec<Scenario>, CliError> {
-    // Find the source only once, because standard input cannot be read again.
-    let source = Source::find(path)?;
-    let base_scenario = parse(&source, changes, choice.variant.as_deref())?;
+    variants_of(&Source::find(path)?, changes, choice)
+}
+
+/// Like [`variants`], for a source that is found only once, because standard input cannot be read again.
+pub fn variants_of(source: &Source, changes: &Changes, choice: &Variants) -> Result<Vec<Scenario>, CliError> {
+    let base_scenario = parse(source, changes, choice.variant.as_deref())?;
     let is_default = base_scenario.default_variant().is_some() && !choice.all_variants;
     let all = match choice.variant.is_some() || is_default || base_scenario.variants.is_empty() {
         true => vec![base_scenario],
         false => base_scenario
             .variants
             .iter()
-            .map(|variant| parse(&source, changes, Some(&variant.name)))
+            .map(|variant| parse(source, changes, Some(&variant.name)))
             .collect::<Result<_, _>>()?,
     };
     let mut all = match &changes.original {

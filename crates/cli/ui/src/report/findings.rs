@@ -8,7 +8,7 @@ use results::page::{Entry, GridCell, Page, Tone};
 
 use super::explanation::{self, with_code};
 use super::replay::{self, Replay};
-use super::{HTML_PREFIX, STYLE, section, without_control_characters};
+use super::{HTML_PREFIX, STYLE, figure_table, section, without_control_characters};
 
 /// Returns the address of the report of a stored run, if the run is there.
 type Link<'a> = &'a dyn Fn(&PathBuf) -> Option<String>;
@@ -45,6 +45,9 @@ fn article(page: &Page, link: Link<'_>, example: Example<'_>) -> Html {
                     @for it in &page.entries { (entry(it, link, example(it))) "\n" }
                     @for name in &page.fixed { p.good { "Fixed: " code { (name) } } }
                 }))
+            }
+            @if !page.figures.is_empty() {
+                (section("Figures", html! { @for table in &page.figures { (figure_table::render(table)) } }))
             }
             (section("Table", html! { (grid(page, link)) @for note in &page.notes { p.quiet { (note) } } }))
         }

@@ -4,6 +4,7 @@ pub mod annotations;
 pub mod application;
 pub mod chart;
 mod explanation;
+mod figure_table;
 pub mod findings;
 mod journey;
 pub mod lanes;

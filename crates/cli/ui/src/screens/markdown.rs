@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use results::sweep::Summary;
-use state::{one_line, printable};
+use state::one_line;
 use sweep::ledger::KnownFailures;
 
 use crate::output;
@@ -70,8 +70,9 @@ pub fn sweep(summary: &Summary, program: &str, known: &KnownFailures) -> String 
         let output: Vec<_> = crate::screens::sweep::output_lines(it).map(one_line).collect();
         line(format!("\n{}:\n\n{}", code(&it.signature), block(&output.join("\n"))));
     }
-    if !summary.variants.is_empty() {
-        line(format!("\n{}", block(&printable(&super::variants::render_sweep(&summary.variants, program)))));
+    let tables = super::figures::render_sweep(&summary.figures, program, false).render(false);
+    if !tables.is_empty() {
+        line(format!("\n{}", block(tables.trim_start_matches('\n'))));
     }
     text.push('\n');
     text

@@ -2,6 +2,7 @@
 
 pub mod crash_points;
 pub mod explanation;
+pub mod figures;
 pub mod finding;
 pub mod journey;
 pub mod junit;
@@ -11,5 +12,3 @@ pub mod markdown;
 pub mod result;
 pub mod review;
 pub mod sweep;
-pub mod systems;
-pub mod variants;

@@ -11,7 +11,7 @@ use sweep::ledger;
 use sweep::ledger::KnownFailures;
 
 use super::explanation::{self, Layout};
-use super::{finding, variants};
+use super::finding;
 use crate::output::Screen;
 
 /// The last lines of a failure's programs below their heading, or nothing.
@@ -72,7 +72,7 @@ pub fn describe_occurrences(failure: &Signature, known: &KnownFailures) -> Strin
     format!("{count}x {signature}, first seed {first_seed}{worst}; {}", ledger::age(known, signature))
 }
 
-/// Renders the counts and the warnings for a terminal.
+/// Renders the counts, the warnings and the figures for a terminal.
 pub fn counts(summary: &Summary, program: &str, is_verbose: bool) -> String {
     let Summary { simulated_seconds, core_seconds, .. } = summary;
     let mut text = String::new();
@@ -103,11 +103,7 @@ pub fn counts(summary: &Summary, program: &str, is_verbose: bool) -> String {
         }
     }
     text.extend(summary.warnings.iter().map(|warning| line(format!("warning: {warning}"))));
-    if !summary.variants.is_empty() {
-        text.push('\n');
-        text += &variants::render_sweep(&summary.variants, program);
-    }
-    text
+    text + &super::figures::render_sweep(&summary.figures, program, is_verbose).render(false)
 }
 
 /// Renders the failures, each with its history from the ledger, and the verdict.

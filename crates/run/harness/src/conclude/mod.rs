@@ -98,7 +98,7 @@ pub fn conclude(plan: &Plan, subject: Subject<'_>, variant: Option<&str>, record
     let idle_oracles =
         recording.results.reports.iter().filter(|report| report.vacuous).map(|report| report.slug.to_owned());
     let vacuous = vacuities.iter().filter_map(vacuous_checks::Vacuity::entry).chain(idle_oracles).collect();
-    let record = RunRecord {
+    let mut record = RunRecord {
         kind: "run".into(),
         schema: RECORD_SCHEMA,
         scenario: plan.name.clone(),
@@ -119,6 +119,7 @@ pub fn conclude(plan: &Plan, subject: Subject<'_>, variant: Option<&str>, record
         unavailable_seconds: by_topic(&summary, |row| row.unavailable_ns),
         blocked_seconds: by_topic(&summary, |row| row.longest_ns),
         read_blocked_seconds: recording.results.folds.read_blocked_seconds.clone(),
+        read_wait_seconds: BTreeMap::new(),
         fates: record_fates::records(&recording.results.fates),
         errors: errors(&summary),
         groups: summary.groups.iter().map(group_record).collect(),
@@ -156,6 +157,7 @@ pub fn conclude(plan: &Plan, subject: Subject<'_>, variant: Option<&str>, record
     let services = cluster.map_or_else(Vec::new, |cluster| {
         service_rows::rows(plan, cluster, &*recording.results.tally, &summary, &recording.results.fates)
     });
+    record.read_wait_seconds = read_waits(&summary, &services);
     let not_applicable = recording.results.not_applicable.into_iter().map(str::to_owned).collect();
     Concluded { record, story, counts: Some(Counts { summary, not_applicable }), services }
 }
@@ -212,6 +214,18 @@ fn violations(plan: &Plan, recording: &Recording) -> Vec<ViolationRecord> {
 
 fn by_topic(summary: &Summary, time: impl Fn(&TopicRow) -> u64) -> BTreeMap<String, f64> {
     summary.topics.iter().map(|row| (row.topic.to_string(), seconds(time(row)))).collect()
+}
+
+/// See [`RunRecord::read_wait_seconds`]. A topic that nobody reads has no entry.
+fn read_waits(summary: &Summary, services: &[ServiceRow]) -> BTreeMap<String, f64> {
+    let polled = summary.topics.iter().filter(|row| row.end_to_end.count > 0);
+    let mut waits: BTreeMap<String, f64> =
+        polled.map(|row| (row.topic.to_string(), seconds(row.end_to_end.max))).collect();
+    for row in services.iter().filter(|row| matches!(row.activity, outcome::Activity::Consumes { .. })) {
+        let wait = waits.entry(row.topic.clone()).or_default();
+        *wait = wait.max(seconds(row.longest_wait_ns));
+    }
+    waits
 }
 
 fn errors(summary: &Summary) -> BTreeMap<String, ErrorRecord> {

@@ -24,6 +24,8 @@ pub struct Page {
     pub entries: Vec<Entry>,
     /// The names of the findings that are gone.
     pub fixed: Vec<String>,
+    /// The tables of a sweep's figures.
+    pub figures: Vec<figures::table::Table>,
     pub columns: Vec<String>,
     pub rows: Vec<GridRow>,
     /// The things that were not tried, and the warnings.

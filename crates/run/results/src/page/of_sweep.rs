@@ -52,6 +52,7 @@ impl Page {
         Page {
             verdict: format!("{}. {}: {}", summary.verdict_label(), summary.runs_label(), summary.describe_counts()),
             reasons: summary.describe_problems(),
+            figures: summary.figures.clone(),
             has_passed: summary.checks.conclusion() == Conclusion::Pass,
             notes: summary.warnings.iter().map(|warning| format!("warning: {warning}")).collect(),
             ..page

@@ -14,6 +14,7 @@ impl Page {
         let obstacle = table.obstacle.iter().flat_map(|it| it.details.iter().cloned());
         let not_tried = table.describe_not_tried().into_iter().map(|it| format!("not tried: {it}"));
         Page {
+            figures: Vec::new(),
             title: format!("{}, seed {}: crash points", table.scenario, table.seed),
             verdict: table.verdict_line(),
             reasons: Vec::new(),

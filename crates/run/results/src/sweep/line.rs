@@ -1,6 +1,7 @@
 //! Defines a line of `results.jsonl`, the stored result of one run. Sweeps resume and shards are merged from these
 //! lines.
 
+use outcome::guarantees::Guarantees;
 use outcome::{Measures, RunRecord, Warning};
 use plan::System;
 use serde::{Deserialize, Serialize};
@@ -43,6 +44,37 @@ pub struct Guided {
     pub corpus_states: StateIds,
 }
 
+/// One value of `--vary`.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Varied {
+    pub path: String,
+    /// The value, as it was written.
+    pub value: String,
+    /// The variant of the scenario's file to which it was applied.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub variant: Option<String>,
+}
+
+impl Varied {
+    /// The most characters of the path and of the value in a name.
+    const MAX_CHARS: usize = 80;
+
+    /// The name that the runs have as their variant, such as `cluster.brokers=5`. It is also the name of their folder.
+    pub fn name(&self) -> String {
+        let safe = |text: &str| {
+            let is_safe = |it: char| it.is_ascii_alphanumeric() || "._-".contains(it);
+            text.chars().take(Self::MAX_CHARS).map(|it| if is_safe(it) { it } else { '_' }).collect::<String>()
+        };
+        let variant = self.variant.as_ref().map(|variant| format!("{variant},")).unwrap_or_default();
+        let name = format!("{variant}{}={}", safe(&self.path), safe(&self.value));
+        if safe(&self.value) == self.value {
+            return name;
+        }
+        // Two values may differ only in the characters that were replaced.
+        format!("{name}-{:08x}", strings::fnv::hash32(self.value.bytes()))
+    }
+}
+
 /// The stored result of one run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Line {
@@ -81,6 +113,12 @@ pub struct Line {
     /// The figures for a comparison with other systems, if the scenario makes one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub measures: Option<Measures>,
+    /// The value of `--vary`, whose [name](Varied::name) the record has as its variant.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub varied: Option<Varied>,
+    /// The guarantees of a variant's run. Older builds did not record them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guarantees: Option<Guarantees>,
     /// The files, warnings and last lines of the programs, if the plan has any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub programs: Option<ProgramSummary>,

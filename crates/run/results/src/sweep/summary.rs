@@ -1,5 +1,6 @@
 //! Summarizes a sweep: counts, distinct failures, marks and determinism checks.
 
+use figures::table::Table;
 use outcome::{CheckKind, CheckRecord, Checks, Conclusion};
 use serde::{Deserialize, Serialize};
 use sorted::Map;
@@ -95,7 +96,9 @@ pub struct Summary {
     pub flows: Map<String, FlowTotals>,
     /// Distinct failures, the most frequent first.
     pub signatures: Vec<Signature>,
-    /// The results of each variant. Empty if no scenario has variants.
+    /// The tables of figures.
+    pub figures: Vec<Table>,
+    /// The totals of each variant. Empty if no scenario has variants.
     pub variants: Vec<Row>,
     /// Marks reached, with their counts.
     pub marks: Map<String, u64>,

@@ -7,8 +7,5 @@ pub(super) static READERS: Readers = Readers {
     system: plan::System::Kafka,
     must_process: |record, fates| record.groups.contains_key(&fates.reader),
     reprocessed: |record| record.groups.values().map(|group| group.reprocessed).sum(),
-    duplicates: |row| &row.duplicated,
-    knows_duplicates: |_| true,
-    duplicates_header: "duplicated",
     routing_table: |_| None,
 };

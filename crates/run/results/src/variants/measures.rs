@@ -3,7 +3,7 @@
 use outcome::Measures;
 use serde::{Deserialize, Serialize};
 
-use super::{Cell, RepeatCommand, RunId};
+use super::{Cell, RunId};
 
 /// The [`Measures`] of a variant, aggregated over its runs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -38,10 +38,5 @@ impl MeasureCells {
             (&mut self.readable_again, measures.readable_again),
         ];
         values.into_iter().for_each(|(cell, value)| cell.add(value as f64, run));
-    }
-
-    /// The command that repeats the run with the most serious result.
-    pub fn worst_run(&self) -> Option<&RepeatCommand> {
-        [&self.lost, &self.waiting, &self.slowest_mail_ms].into_iter().find_map(|cell| cell.again.as_ref())
     }
 }

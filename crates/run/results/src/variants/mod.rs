@@ -1,4 +1,4 @@
-//! Aggregates the runs of each variant of a scenario into a row.
+//! Totals the runs of each variant for the field `variants` of a sweep's JSON. Screens show `figures::table`.
 //!
 //! A zero means that these seeds did not show the outcome, not that it is impossible. So every row gives its number of
 //! runs, and every cell its worst seed.
@@ -204,7 +204,7 @@ fn unprocessed(record: &RunRecord, readers: &Readers) -> u64 {
 }
 
 /// Whether a program is among the run's readers. Its polls and its processing are not visible.
-pub fn is_read_by_program(record: &RunRecord) -> bool {
+fn is_read_by_program(record: &RunRecord) -> bool {
     let mut fates = record.fates.iter().flat_map(|row| row.fates.keys());
     fates.any(|fate| matches!(fate, Fate::Committed | Fate::Uncommitted | Fate::Acknowledged))
 }
@@ -218,9 +218,5 @@ impl Row {
     /// The readers of the row's system. Without a cluster, all counts are zero for any readers.
     pub fn readers(&self) -> &'static Readers {
         readers(self.system().unwrap_or_default())
-    }
-
-    pub fn duplicates(&self) -> &Cell {
-        (self.readers().duplicates)(self)
     }
 }

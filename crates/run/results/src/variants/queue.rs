@@ -14,10 +14,6 @@ pub(super) const fn consumers(system: System) -> Readers {
         // A dead letter counts only in the queue that it was published to.
         must_process: |record, fates| record.blocked_seconds.contains_key(&fates.topic),
         reprocessed: |record| record.fates.iter().filter_map(|row| row.fates.get(&Fate::ProcessedAgain)).sum(),
-        // A queue's redeliveries are not stored twice, so its consumers' repetitions count.
-        duplicates: |row| &row.reprocessed,
-        knows_duplicates: |row| !row.is_read_by_program,
-        duplicates_header: "done twice",
         routing_table,
     }
 }

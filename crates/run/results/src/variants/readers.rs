@@ -3,22 +3,16 @@
 use outcome::{FateRecord, RunRecord};
 use plan::System;
 
-use super::{Cell, Row, activemq, kafka, rabbitmq};
+use super::{activemq, kafka, rabbitmq};
 
 /// Counts and names the work of consumers: groups that each read a whole topic, or the consumers that share a queue.
 /// The module of each broker defines its table.
 pub struct Readers {
     pub system: System,
-    /// Whether these fates count towards [`Row::unprocessed`].
+    /// Whether these fates count towards [`Row::unprocessed`](super::Row::unprocessed).
     pub must_process: fn(&RunRecord, &FateRecord) -> bool,
     /// The number of records that were processed more than once.
     pub reprocessed: fn(&RunRecord) -> u64,
-    /// The duplicates that the tables show.
-    pub duplicates: fn(&Row) -> &Cell,
-    /// Whether the runs of the row show these duplicates.
-    pub knows_duplicates: fn(&Row) -> bool,
-    /// The header of the column of these duplicates.
-    pub duplicates_header: &'static str,
     /// Renders the destinations of each variant's records for a single seed, if the broker chooses among several.
     pub routing_table: fn(&[&RunRecord]) -> Option<String>,
 }

@@ -139,7 +139,7 @@ pub struct Model {
     outcome: Option<Outcome>,
     verdict: Option<::results::VerdictFile>,
     /// The figures by which the run is compared with another.
-    figures: Option<figures::review::Figures>,
+    figures: Option<figures::table::Figures>,
     frames: KeyFrames,
     /// The last requested state and the number of events folded into it. Continuing from it is cheaper than from a key
     /// frame.

@@ -3,7 +3,8 @@
 use std::path::Path;
 
 use figures::outcome::Outcome;
-use figures::review::{Figures, Side};
+use figures::review::Side;
+use figures::table::Figures;
 use outcome::Verdict;
 use results::explanation::{Explanation, Observed, report_of, worst_violation};
 use serde::Deserialize;

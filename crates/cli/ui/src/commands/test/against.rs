@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use figures::review::{self, Figures, Judgement, Review, Side};
+use figures::review::{self, Judgement, Review, Side};
+use figures::table::{Figures, Metric};
 use outcome::Conclusion;
 use plan::Plan;
 use results::crash_points::{Outcome, Table};
@@ -100,7 +101,7 @@ impl TestReview {
 
     /// Whether runs fail clearly more often than in the base.
     pub fn has_new_failure(&self) -> bool {
-        self.review.rows.iter().any(|row| row.name == Figures::FAILED && row.judgement == Judgement::Worse)
+        self.review.rows.iter().any(|row| row.name == Metric::FailedRuns.name() && row.judgement == Judgement::Worse)
     }
 }
 

@@ -55,8 +55,8 @@ pub fn test(arguments: &Test) -> Result<Status, CliError> {
     let reviews = base.as_ref().map(|base| against::review(base, &all, &tables, arguments)).transpose()?;
     let (reviews, wall_seconds) = (reviews.unwrap_or_default(), started.elapsed().as_secs_f64());
     if !arguments.json {
-        show_failures(&mut tests, arguments.review)?;
         base.iter().try_for_each(|base| terminal::print_reviews(&reviews, &base.label))?;
+        show_failures(&mut tests, arguments.review)?;
         changed_lines::annotate(&reviews, arguments.fail_if_worse)?;
     }
     let mut summary = Summary::of(&tests, orphans, wall_seconds);

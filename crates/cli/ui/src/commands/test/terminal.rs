@@ -70,7 +70,7 @@ pub fn details(test: &TestResult) -> Screen {
 /// Returns the comparison of a test with the base.
 pub fn review(test: &TestReview) -> Screen {
     let mut screen = Screen::default();
-    review::rows(&mut screen, &test.review, ["base", "this change"]);
+    review::add(&mut screen, &test.review, ["base", "this change"]);
     test.notes.iter().for_each(|note| screen.paragraph(AnsiColor::Yellow.on_default(), "note: ", note));
     if !test.lanes.is_empty() {
         screen.blank();
@@ -80,9 +80,13 @@ pub fn review(test: &TestReview) -> Screen {
     screen
 }
 
-/// Prints the tests that differ from the base, the worst last, and then the totals.
+/// Prints the totals, and then the tests that differ from the base, the worst first.
 pub fn print_reviews(reviews: &[TestReview], base: &str) -> io::Result<()> {
-    for test in differing(reviews).into_iter().rev() {
+    let (mut totals, worst) = (Screen::default(), reviews.iter().map(|it| it.judgement).max());
+    totals.blank();
+    totals.line(worst.map_or(Style::new(), review::style).bold(), &describe_reviews(reviews, base));
+    totals.print()?;
+    for test in differing(reviews) {
         let mut heading = Screen::default();
         heading.blank();
         let label = (review::style(test.judgement).bold(), format!("=== {}", test.label()));
@@ -90,10 +94,7 @@ pub fn print_reviews(reviews: &[TestReview], base: &str) -> io::Result<()> {
         heading.print()?;
         review(test).print()?;
     }
-    let (mut totals, worst) = (Screen::default(), reviews.iter().map(|it| it.judgement).max());
-    totals.blank();
-    totals.line(worst.map_or(Style::new(), review::style).bold(), &describe_reviews(reviews, base));
-    totals.print()
+    Ok(())
 }
 
 /// Returns the warnings of the tests that pass, the unused snapshots and the totals.
