@@ -131,7 +131,7 @@ fn row(name: String, metric: Metric, pairs: &[Pair]) -> Option<Row> {
     let rise = |pair: &&Pair| if new >= base { pair.new - pair.base } else { pair.base - pair.new };
     let example = pairs.iter().rev().max_by(|one, other| rise(one).total_cmp(&rise(other)))?;
     let seed = if pairs.len() > 1 && judgement != Judgement::Same { Some(example.seed) } else { None };
-    let values = spreads.map(|spread| spread.text(metric.unit()));
+    let values = spreads.map(|spread| spread.text(metric));
     Some(Row { judgement, seed, ..Row::new(Kind::Figure, name, values) })
 }
 

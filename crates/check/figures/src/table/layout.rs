@@ -17,7 +17,7 @@ pub struct Layout<'a> {
     pub columns: Vec<Figure>,
     /// The rows. Neighbours that look the same are one.
     pub rows: Vec<MergedRow<'a>>,
-    /// A sentence for each weaker guarantee, which begins with the rows that have it.
+    /// A sentence for each aspect that is weaker in some rows, with those rows and the risk.
     pub weaker: Vec<String>,
     /// The harms that no run had, and the limits of the table.
     pub notes: Vec<String>,
@@ -43,7 +43,7 @@ impl Table {
         let (mut columns, mut zeros) = (Vec::new(), Vec::new());
         for figure in all {
             let spreads: Vec<Spread> = self.rows.iter().filter_map(|row| row.spread(figure)).collect();
-            let is_zero = spreads.iter().all(|spread| spread.worst == 0.0);
+            let is_zero = figure.metric.is_zero_exact() && spreads.iter().all(|spread| spread.worst == 0.0);
             let is_context = figure.metric.measure() == Measure::Context;
             if is_context && (is_zero || !(is_verbose || has_different_medians(&spreads))) {
                 continue;
@@ -60,7 +60,7 @@ impl Table {
 
     fn merge_rows(&self, columns: &[Figure]) -> Vec<MergedRow<'_>> {
         let texts = |row: &Row| -> Vec<Option<String>> {
-            columns.iter().map(|figure| Some(row.spread(figure)?.text(figure.metric.unit()))).collect()
+            columns.iter().map(|figure| Some(row.spread(figure)?.text(figure.metric))).collect()
         };
         let is_equal =
             |one: &Row, next: &Row| one.runs == next.runs && one.weaker == next.weaker && texts(one) == texts(next);
@@ -99,11 +99,17 @@ impl Table {
                 distinct.push(weakness);
             }
         }
-        let describe = |weakness: &Weakness| {
-            let rows = self.rows.iter().filter(|row| row.weaker.iter().flatten().any(|it| it == weakness));
-            format!("{}: {}", join_names(rows), weakness.describe())
-        };
-        distinct.into_iter().map(describe).collect()
+        sorted::sort_by_key(&mut distinct, |weakness| weakness.aspect);
+        let mut sentences = Vec::new();
+        for same_aspect in distinct.chunk_by(|one, next| one.aspect == next.aspect) {
+            let describe = |weakness: &&Weakness| {
+                let rows = self.rows.iter().filter(|row| row.weaker.iter().flatten().any(|it| it == *weakness));
+                format!("{}: {}", join_names(rows), weakness.describe())
+            };
+            let values: Vec<String> = same_aspect.iter().map(describe).collect();
+            sentences.push(format!("{}, so {}", values.join("; "), same_aspect[0].risk));
+        }
+        sentences
     }
 
     fn notes(&self, zeros: &[String]) -> Vec<String> {

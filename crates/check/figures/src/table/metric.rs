@@ -31,12 +31,18 @@ pub enum Unit {
     Seconds,
 }
 
-impl Unit {
+impl Metric {
+    /// Whether a value of zero means none. A producer's wait is recorded only above a second.
+    pub(super) fn is_zero_exact(self) -> bool {
+        self != Metric::WriteWait
+    }
+
     /// For example `1,200`, `8.7 s` or `12 ms`.
     pub fn format(self, value: f64) -> String {
-        match self {
+        match self.unit() {
             Unit::Runs | Unit::Count => grouped(value as u64),
-            Unit::Seconds if value == 0.0 => "0 s".to_owned(),
+            Unit::Seconds if value == 0.0 && self.is_zero_exact() => "0 s".to_owned(),
+            Unit::Seconds if value == 0.0 => "<1 s".to_owned(),
             Unit::Seconds if value < 0.00995 => format!("{:.1} ms", value * 1e3),
             Unit::Seconds if value < 0.0995 => format!("{:.0} ms", value * 1e3),
             Unit::Seconds => format!("{value:.1} s"),
@@ -100,7 +106,7 @@ metrics! {
     ProcessedAgain: "processed again", Repeats, Count, "processed more than once by one reader";
     SentTwice: "sent twice", Repeats, Count, "processed more than once by one service";
     OutOfOrder: "out of order", Errors, Count, "processed after a later message with the same sender and key";
-    WriteWait: "longest wait to write", Wait, Seconds, "a producer had records waiting, and none was acknowledged";
+    WriteWait: "longest wait to write", Wait, Seconds, "a producer had records waiting for a partition or queue, and none was acknowledged";
     ReadWait: "longest wait to read", Wait, Seconds, "the longest lag, from sending a record until a reader began to process it";
     MedianLag: "median lag", Wait, Seconds, "from sending a record until a reader's client had it, in the slowest topic";
     CallerWait: "longest wait", Wait, Seconds, "the caller waited for a successful response";

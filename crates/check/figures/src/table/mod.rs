@@ -115,10 +115,10 @@ pub struct Weakness {
 }
 
 impl Weakness {
-    /// For example `acks=1 instead of all (shop writes orders), so a record counts as written before the replicas have it`.
-    pub fn describe(&self) -> String {
-        let Weakness { aspect, value, strongest, subjects, risk } = self;
-        format!("{aspect}={value} instead of {strongest} ({}), so {risk}", first_and_more(subjects))
+    /// For example `acks=1 instead of all (shop writes orders)`.
+    fn describe(&self) -> String {
+        let Weakness { aspect, value, strongest, subjects, .. } = self;
+        format!("{aspect}={value} instead of {strongest} ({})", first_and_more(subjects))
     }
 }
 

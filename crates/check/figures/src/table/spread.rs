@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::Unit;
 use super::run::non_negative;
+use super::{Metric, Unit};
 
 /// The values of one figure so far. The order in which they arrive does not matter.
 #[derive(Clone, Debug, Default)]
@@ -58,17 +58,17 @@ pub struct Spread {
 
 impl Spread {
     /// The median, and the worst unless the first text says all, as `3 of 20` or the value of a single run do.
-    pub fn texts(&self, unit: Unit) -> (String, Option<String>) {
-        match unit {
+    pub fn texts(&self, metric: Metric) -> (String, Option<String>) {
+        match metric.unit() {
             Unit::Runs => (format!("{} of {}", self.runs_above_zero, self.runs), None),
-            _ if self.runs == 1 => (unit.format(self.worst), None),
-            _ => (unit.format(self.median), Some(unit.format(self.worst))),
+            _ if self.runs == 1 => (metric.format(self.worst), None),
+            _ => (metric.format(self.median), Some(metric.format(self.worst))),
         }
     }
 
     /// For example `8.7 s / 15.0 s`.
-    pub fn text(&self, unit: Unit) -> String {
-        match self.texts(unit) {
+    pub fn text(&self, metric: Metric) -> String {
+        match self.texts(metric) {
             (median, Some(worst)) => format!("{median} / {worst}"),
             (only, None) => only,
         }

@@ -47,7 +47,7 @@ fn table(series: &[(&str, Series)]) -> Table {
 fn a_cell_has_the_median_and_the_worst_of_the_slowest_topic_with_its_lowest_seed() {
     let table = table(&[("a", series(&[9.0, 30.0, 2.0, 30.0, 8.0], &[]))]);
     let spread = table.rows[0].spread(&Metric::WriteWait.into()).unwrap();
-    assert_eq!((spread.text(Unit::Seconds).as_str(), spread.worst_seed), ("9.0 s / 30.0 s", 2));
+    assert_eq!((spread.text(Metric::WriteWait).as_str(), spread.worst_seed), ("9.0 s / 30.0 s", 2));
 }
 
 #[test]
@@ -58,8 +58,7 @@ fn a_run_that_broke_lowers_no_median_and_is_noted() {
     }
     let table = table(&[("a", series)]);
     let layout = table.layout(false);
-    let texts =
-        layout.columns.iter().zip(&layout.rows[0].spreads).map(|(it, spread)| spread.unwrap().text(it.metric.unit()));
+    let texts = layout.columns.iter().zip(&layout.rows[0].spreads).map(|(it, spread)| spread.unwrap().text(it.metric));
     assert_eq!(texts.collect::<Vec<_>>(), ["2 of 3", "9.0 s"]);
     assert!(layout.notes.iter().any(|note| note.starts_with("a: a run that lacks a figure")), "{layout:?}");
 }

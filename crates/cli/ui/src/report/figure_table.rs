@@ -18,6 +18,9 @@ pub fn render(table: &Table) -> Html {
         @if !layout.columns.is_empty() { (numbers(&layout)) }
         @for sentence in &layout.weaker { p.bad { b { "WEAKER " } (sentence) } }
         @for note in &layout.notes { p.quiet { (note) } }
+        @if !layout.columns.is_empty() && table.rows.iter().any(|row| row.runs > 1) {
+            p.quiet { "A bar ends at the median, and its line at the worst run." }
+        }
         div.plots { @for (index, figure) in layout.columns.iter().enumerate() { (plot(&layout, index, figure)) } }
         @if let Some(row) = table.worst_row() { pre.chain { "worst: odradek " (row.again) } }
     }
@@ -35,7 +38,7 @@ fn numbers(layout: &Layout<'_>) -> Html {
                 tr.bad[row.is_weaker] {
                     td { (row.name) @if row.is_weaker { " " b { "WEAKER" } } }
                     @for (figure, spread) in layout.columns.iter().zip(&row.spreads) {
-                        td { (spread.map_or("-".to_owned(), |spread| spread.text(figure.metric.unit()))) }
+                        td { (spread.map_or("-".to_owned(), |spread| spread.text(figure.metric))) }
                     }
                     td title={ "odradek " (row.row.again) } { (row.row.worst_seed) }
                 }
@@ -70,7 +73,7 @@ fn plot(layout: &Layout<'_>, column: usize, figure: &Figure) -> Html {
                             @let [median, worst] = ends(spread).map(length);
                             rect x=(NAME_WIDTH) y=(y - 6.0) width=(median) height="12" {}
                             path d={ "M" (NAME_WIDTH + median) " " (y) "H" (NAME_WIDTH + worst) "m0 -5v10" } {}
-                            text x=(NAME_WIDTH + worst + 6.0) y=(y) { (spread.text(unit)) @if row.is_weaker { " WEAKER" } }
+                            text x=(NAME_WIDTH + worst + 6.0) y=(y) { (spread.text(figure.metric)) @if row.is_weaker { " WEAKER" } }
                         }
                     }
                 }

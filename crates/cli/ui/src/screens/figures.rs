@@ -82,8 +82,7 @@ pub fn render_sweep(tables: &[Table], program: &str, is_verbose: bool) -> Screen
 fn columns(layout: &Layout<'_>) -> Vec<Column> {
     let mut columns = Vec::new();
     for (index, figure) in layout.columns.iter().enumerate() {
-        let texts: Vec<_> =
-            layout.rows.iter().map(|row| Some(row.spreads[index]?.texts(figure.metric.unit()))).collect();
+        let texts: Vec<_> = layout.rows.iter().map(|row| Some(row.spreads[index]?.texts(figure.metric))).collect();
         let width = max_width(texts.iter().flatten().filter_map(|(_, worst)| worst.as_ref()));
         let cell = |texts| match texts {
             Some((median, Some(worst))) => format!("{median} / {worst:>width$}"),
