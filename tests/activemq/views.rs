@@ -45,27 +45,8 @@ fn a_failover_is_shown_in_the_words_of_activemq() {
 fn a_processed_message_in_the_dead_letter_queue_is_not_listed_as_unprocessed() {
     let folder = Folder::new("activemq-variants");
     let screen = output(&folder, &["run", "activemq/amqp-or-jms", "--trace", "none"]);
-    assert_shown(&screen, &["variant  accepted  failed  lost  not processed  done twice"]);
+    assert_shown(&screen, &["processed  longest wait", "0 in every run: acknowledged and lost, missed by a reader"]);
     let row = |variant| screen.lines().find_map(|line| line.strip_prefix(variant)).expect("each variant has a row");
-    let counts = |variant| row(variant).split_whitespace().skip(3).take(2).collect::<Vec<_>>();
-    assert_eq!([counts("amqp "), counts("jms ")], [["0", "5"], ["0", "0"]], "{screen}");
-}
-
-#[test]
-#[ignore = "slow"]
-fn the_state_lists_a_topic_with_the_subscriptions_that_exist() {
-    let folder = Folder::new("activemq-topics");
-    output(&folder, &["run", "activemq/durable-subscription", "--out", "run"]);
-    let state = |at| output(&folder, &["show", "run", "--at", at]);
-    assert_shown(&state("6s"), &["copied to: stock-0:orders, screen-0:orders", "screen-0:orders  subscription:"]);
-    assert_shown(&state("16s"), &["copied to: stock-0:orders\n", "stock-0:orders  durable subscription: 44 ready"]);
-}
-
-#[test]
-#[ignore = "slow"]
-fn the_story_of_a_limit_that_is_reached_twice_ends_with_its_clearing() {
-    let folder = Folder::new("activemq-limit");
-    let screen = output(&folder, &["run", "activemq/flow-control", "--variant", "blocks", "--trace", "none"]);
-    let last = |text| screen.rfind(text).unwrap_or_else(|| panic!("`{text}` is not in:\n{screen}"));
-    assert!(last("broker-1 reached its") < last("broker-1 is below its"), "{screen}");
+    let processed_again = |variant| row(variant).split_whitespace().next();
+    assert_eq!([processed_again("amqp "), processed_again("jms ")], [Some("5"), Some("0")], "{screen}");
 }

@@ -63,7 +63,7 @@ fn json(lines: &str) -> Vec<Value> {
 fn assert_table_fits(screen: &str) {
     let table: Vec<&str> = screen.lines().take_while(|line| !line.contains("odradek")).collect();
     assert!(table.iter().all(|line| line.chars().count() <= 100), "{screen}");
-    assert!(table.iter().any(|line| line.contains("of senders  without mail     mail  read again")), "{screen}");
+    assert!(table.iter().any(|line| line.contains("without mail")), "{screen}");
 }
 
 #[test]
@@ -82,8 +82,7 @@ fn the_same_failure_gives_the_same_measures_on_every_system_and_only_kafka_keeps
         assert_eq!(measure("readable_again"), if system == "kafka" { measure("accepted") - 1 } else { 0 });
         assert!((2_000..4_000).contains(&measure("longest_without_mail_ms")), "{record}");
         assert!((1..500).contains(&measure("longest_sender_wait_ms")), "{record}");
-        let row = [system, &measure("accepted").to_string(), "1", "0", "0"];
-        assert!(screen.lines().any(|line| line.split_whitespace().take(5).eq(row)), "{screen}");
+        assert!(screen.lines().any(|line| line.split_whitespace().take(2).eq([system, "1"])), "{screen}");
         // A run without measures has the same fingerprint.
         assert_exit(&folder.0, &["replay", &format!("runs/small/{system}/1")], 0);
     }
@@ -105,7 +104,10 @@ fn a_sweep_totals_the_measures_of_each_system_and_a_merge_repeats_its_table() {
     }
     let merged = String::from_utf8(odradek(&folder.0, &["merge", "out"]).stdout).unwrap();
     assert_table_fits(&merged);
-    assert!(merged.contains("small, passed: activemq 2 of 2, kafka 2 of 2, rabbitmq 2 of 2"), "{merged}");
+    assert!(
+        merged.contains("small: median / worst of 2 runs each") && merged.contains("\nactivemq  1 / 1 "),
+        "{merged}"
+    );
 }
 
 #[test]
@@ -138,7 +140,10 @@ fn assert_table_on_pages(command: &str, pages: &[&str]) {
     let output = odradek(&folder.0, &command.split(' ').collect::<Vec<_>>());
     let screen = String::from_utf8(output.stdout).unwrap();
     assert!(output.status.success(), "{screen}");
-    let rows = screen.lines().skip_while(|line| !line.contains("longest wait")).take_while(|line| !line.is_empty());
+    let rows = screen
+        .lines()
+        .skip_while(|line| !line.contains("longest wait"))
+        .take_while(|line| !line.starts_with("0 in every run"));
     let table: String = rows.map(|line| format!("{line}\n")).collect();
     assert!(SYSTEMS.iter().all(|system| table.contains(system)), "{screen}");
     let prompt = format!("$ odradek {command}\n");

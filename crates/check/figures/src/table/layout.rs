@@ -70,7 +70,7 @@ impl Table {
             merged.push(MergedRow {
                 name: join_names(rows),
                 row,
-                is_weaker: row.weaker.as_ref().is_some_and(|weaker| !weaker.is_empty()),
+                is_weaker: row.weaknesses().next().is_some(),
                 spreads: columns.iter().map(|figure| row.spread(figure)).collect(),
             });
         }
@@ -94,7 +94,7 @@ impl Table {
 
     fn describe_weaker(&self) -> Vec<String> {
         let mut distinct: Vec<&Weakness> = Vec::new();
-        for weakness in self.rows.iter().flat_map(|row| row.weaker.iter().flatten()) {
+        for weakness in self.rows.iter().flat_map(Row::weaknesses) {
             if !distinct.contains(&weakness) {
                 distinct.push(weakness);
             }
@@ -103,7 +103,7 @@ impl Table {
         let mut sentences = Vec::new();
         for same_aspect in distinct.chunk_by(|one, next| one.aspect == next.aspect) {
             let describe = |weakness: &&Weakness| {
-                let rows = self.rows.iter().filter(|row| row.weaker.iter().flatten().any(|it| it == *weakness));
+                let rows = self.rows.iter().filter(|row| row.weaknesses().any(|it| it == *weakness));
                 format!("{}: {}", join_names(rows), weakness.describe())
             };
             let values: Vec<String> = same_aspect.iter().map(describe).collect();
@@ -116,6 +116,12 @@ impl Table {
         let mut notes = Vec::new();
         if !zeros.is_empty() {
             notes.push(format!("0 in every run: {}", zeros.join(", ")));
+        }
+        let checks_less = join_names(self.rows.iter().filter(|row| row.checks_less()));
+        if !checks_less.is_empty() {
+            notes.push(format!(
+                "{checks_less}: a pass means less, since another row has a check that is missing or looser here"
+            ));
         }
         let is_partial = |row: &&Row| row.cells.iter().any(|cell| cell.spread.runs < row.runs);
         let partial = join_names(self.rows.iter().filter(is_partial));

@@ -112,6 +112,8 @@ pub struct Weakness {
     pub subjects: Vec<String>,
     /// The consequence of the weaker value.
     pub risk: &'static str,
+    /// Whether the scenario checks less in this row. The system itself is then no weaker.
+    pub is_of_check: bool,
 }
 
 impl Weakness {
@@ -144,6 +146,15 @@ impl Table {
 }
 
 impl Row {
+    /// The guarantees of the system in which another row is stronger.
+    fn weaknesses(&self) -> impl Iterator<Item = &Weakness> {
+        self.weaker.iter().flatten().filter(|weakness| !weakness.is_of_check)
+    }
+
+    fn checks_less(&self) -> bool {
+        self.weaker.iter().flatten().any(|weakness| weakness.is_of_check)
+    }
+
     /// The values of a figure, if any run has it.
     pub fn spread(&self, figure: &Figure) -> Option<Spread> {
         self.cells.iter().find(|cell| cell.figure == *figure).map(|cell| cell.spread)
@@ -161,11 +172,14 @@ fn weaknesses(own: &Series, all: &[(String, &Series)]) -> Option<Vec<Weakness>> 
     }
     let mut subjects = BTreeMap::<_, Vec<String>>::new();
     for change in strongest.changes(guarantees).into_iter().filter(|change| change.strength.is_lt()) {
-        subjects.entry((change.aspect, change.values, change.risk)).or_default().push(change.subject);
+        subjects
+            .entry((change.aspect, change.is_of_check(), change.values, change.risk))
+            .or_default()
+            .push(change.subject);
     }
-    let weaknesses = subjects.into_iter().map(|((aspect, [strongest, value], risk), mut subjects)| {
+    let weaknesses = subjects.into_iter().map(|((aspect, is_of_check, [strongest, value], risk), mut subjects)| {
         sorted::sort(&mut subjects);
-        Weakness { aspect, value, strongest, subjects, risk }
+        Weakness { aspect, value, strongest, subjects, risk, is_of_check }
     });
     Some(weaknesses.collect())
 }

@@ -103,6 +103,14 @@ fn a_row_that_waits_less_with_weaker_settings_is_marked_in_any_order() {
 }
 
 #[test]
+fn a_row_that_allows_a_violation_is_noted_and_is_not_weaker() {
+    let table = table(&[("strict", series(&[1.0], &[])), ("lax", series(&[1.0], &["expect.allow=['duplicate']"]))]);
+    let layout = table.layout(false);
+    assert_eq!(layout.rows.iter().map(|row| row.is_weaker).collect::<Vec<_>>(), [false, false]);
+    assert!(layout.weaker.is_empty() && layout.notes.iter().any(|note| note.starts_with("lax: a pass means less")));
+}
+
+#[test]
 fn a_row_is_as_weak_as_its_weakest_seed() {
     let unclean = guarantees(&["cluster.config.unclean.leader.election.enable=true"]);
     for order in [[&unclean, &guarantees(&[])], [&guarantees(&[]), &unclean]] {

@@ -3,7 +3,17 @@
 use plan::{Duration, Plan, Times};
 
 use super::aspects::*;
-use super::{Guarantees, switch};
+use super::{Change, Guarantees, switch};
+
+/// The aspects that [`add`] states.
+const ASPECTS: [&Aspect; 6] = [CHECKED, MISSING_OUTPUT, REPEATED_OUTPUT, ORDER, DEADLINE, ALLOWED];
+
+impl Change {
+    /// Whether the change is in what the scenario checks, and not in the system under test.
+    pub fn is_of_check(&self) -> bool {
+        ASPECTS.iter().any(|aspect| aspect.name == self.aspect)
+    }
+}
 
 pub(super) fn add(plan: &Plan, all: &mut Guarantees) {
     let (yes_if, millis) = (|it: bool| if it { "yes" } else { "no" }, |it: Duration| it.nanos() / 1_000_000);

@@ -43,7 +43,13 @@ pub fn render(table: &Table, is_verbose: bool) -> Screen {
     let names: Vec<Vec<String>> = layout.rows.iter().map(|row| wrap(&row.name, NAME_WIDTH)).collect();
     let has_weaker = layout.rows.iter().any(|row| row.is_weaker);
     let names_width = max_width(names.iter().flatten()) + if has_weaker { GAP + WEAKER.len() } else { 0 };
-    let blocks = split_into_blocks(columns(&layout), usize::from(SCREEN_WIDTH).saturating_sub(names_width));
+    // The seeds end the last block, since a block of their own would say little.
+    let seeds = worst_seeds(&layout);
+    let reserved = names_width + seeds.as_ref().map_or(0, |seeds| GAP + seeds.width());
+    let mut blocks = split_into_blocks(columns(&layout), usize::from(SCREEN_WIDTH).saturating_sub(reserved));
+    if let Some(last) = blocks.last_mut() {
+        last.extend(seeds);
+    }
     for (index, block) in blocks.iter().enumerate() {
         if index > 0 {
             screen.blank();
@@ -91,12 +97,16 @@ fn columns(layout: &Layout<'_>) -> Vec<Column> {
         };
         columns.push(Column::new(&figure.name(), texts.into_iter().map(cell).collect()));
     }
-    // With one row, the command below the table has that seed.
-    if layout.rows.len() > 1 && layout.rows.iter().any(|it| it.row.runs > 1 && !it.row.again.is_empty()) {
-        let seeds = layout.rows.iter().map(|it| it.row.worst_seed.to_string()).collect();
-        columns.push(Column { header: vec!["worst".into(), "seed".into()], cells: seeds });
-    }
     columns
+}
+
+/// The column of each row's worst seed. With one row, the command below the table has that.
+fn worst_seeds(layout: &Layout<'_>) -> Option<Column> {
+    if layout.rows.len() < 2 || layout.rows.iter().all(|it| it.row.runs == 1 || it.row.again.is_empty()) {
+        return None;
+    }
+    let cells = layout.rows.iter().map(|it| it.row.worst_seed.to_string()).collect();
+    Some(Column { header: vec!["worst".into(), "seed".into()], cells })
 }
 
 fn split_into_blocks(columns: Vec<Column>, room: usize) -> Vec<Vec<Column>> {
