@@ -103,10 +103,11 @@ fn an_unused_topic_is_spread_over_the_zones_and_moves_no_other_topic() {
 }
 
 #[test]
-fn a_topic_that_a_fault_or_a_condition_names_is_not_unused() {
+fn a_topic_is_used_if_a_fault_or_a_condition_names_it_and_not_if_prose_does() {
     let scenario = kafka(1, 3, UNUSED);
     let unused = |text: &str| resolve_text(text, &[], 1).unused_topics().len();
     assert_eq!(unused(&scenario), 1);
+    assert_eq!(unused(&format!("{scenario}[[note]]\nwhen = 'leader-changed'\ntext.en = 'Nobody uses idle'")), 1);
     assert_eq!(unused(&scenario.replace("zone(b)", "leader(idle/0)")), 0);
     assert_eq!(unused(&format!("{scenario}[expect]\nnever = ['isr(idle/0) == 1']")), 0);
 }

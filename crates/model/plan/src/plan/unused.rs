@@ -18,8 +18,8 @@ impl Plan {
         if unused.is_empty() || self.has_processes() || self.clients().next().is_none() {
             return BTreeSet::new();
         }
-        // Many keys can name a topic, and the plan's text has them all. The one occurrence is the declaration.
-        let text = self.to_toml();
+        // Many keys can name a topic, and the plan's text has them all. The one occurrence is the declaration. Prose changes no run.
+        let text = Plan { name: String::new(), intent: String::new(), notes: Vec::new(), ..self.clone() }.to_toml();
         let words: Vec<&str> = text.split(|it: char| !it.is_alphanumeric() && !"._-".contains(it)).collect();
         unused.retain(|name| words.iter().filter(|word| *word == name).count() == 1);
         unused
