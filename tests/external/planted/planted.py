@@ -52,7 +52,7 @@ def planted_sources() -> dict[Path, str]:
         source = (ROOT / path).read_text()
         edits = [(bug, edit) for bug, value in bugs.items() for edit in ([value] if isinstance(value, str) else value)]
         insertions = [insertion for bug, edit in edits for insertion in find_insertions(source, bug, edit)]
-        for position, text in reversed(sorted(insertions, key=lambda insertion: insertion[0])):
+        for position, text in sorted(insertions, key=lambda insertion: insertion[0])[::-1]:
             source = f"{source[:position]} {text} {source[position:]}"
         sources[path] = source
     libraries = {Path(str(path).split("/src/")[0], "src/lib.rs") for path in sources}
