@@ -247,7 +247,7 @@ fn explain_by_election(fold: &PartitionFold, record: &Record) -> Option<LossExpl
     let later = terms_without_record.clone().find(|term| term.event > record.resolved);
     // An unclean leader may have other records at that offset, so its log need not be shorter.
     let unclean = || fold.terms.iter().find(|term| term.event > record.sent && term.unclean);
-    let term = later.or_else(|| terms_without_record.next_back()).or_else(unclean)?;
+    let term = later.or_else(unclean).or_else(|| terms_without_record.next_back())?;
     let loss = fold.replica(term.broker).and_then(|leader| leader.loss_of(record.offset, term.event));
     let loss = loss.filter(|loss| loss.event > record.sent);
     let step = match loss {
