@@ -12,7 +12,7 @@ use crate::support::{
 const SCENARIO: &str = "scenarios/s.toml";
 const MANIFEST: &str = "deploy/kafka.yaml";
 
-/// Six brokers in three zones. `min.insync.replicas` is in line 10, and the topic's `spec` in line 21.
+/// Six brokers in three zones. `min.insync.replicas` is in line 10, and the topic's `spec` in line 22.
 const STRIMZI: &str = "\
 apiVersion: kafka.strimzi.io/v1beta2
 kind: Kafka
@@ -24,6 +24,7 @@ spec:
     config:
       offsets.topic.num.partitions: 1
       min.insync.replicas: 2
+  entityOperator: { topicOperator: {} }
 ---
 { apiVersion: kafka.strimzi.io/v1beta2, kind: KafkaNodePool, metadata: { name: b, labels: { strimzi.io/cluster: prod } },
   spec: { replicas: 6, roles: [broker], storage: { type: persistent-claim, size: 9Gi } } }
@@ -123,7 +124,7 @@ fn a_file_or_a_value_that_cannot_be_read_is_an_error_at_its_line() {
     let folder = project("from-errors");
     for (old, new, error) in [
         ("min.insync.replicas: 2", "min.insync.replicas: many", "deploy/kafka.yaml:10: "),
-        ("partitions: 2, replicas: 3", "partitions: 2, replicas: 7", "deploy/kafka.yaml:21: replication 7 is above"),
+        ("partitions: 2, replicas: 3", "partitions: 2, replicas: 7", "deploy/kafka.yaml:22: replication 7 is above"),
         ("spec: { partitions: 2,", "spec: {{ partitions: [2,", "deploy/kafka.yaml:2"),
     ] {
         folder.write(MANIFEST, STRIMZI.replace(old, new));
@@ -147,7 +148,7 @@ fn a_setting_or_a_storage_that_is_not_simulated_is_listed_until_the_scenario_acc
     assert_eq!(ignoring.expect.ignored_settings, expected);
     assert_contains(
         &messages,
-        &["warning: deploy/kafka.yaml:9: ", "warning: deploy/kafka.yaml:13: a node loses its data"],
+        &["warning: deploy/kafka.yaml:9: ", "warning: deploy/kafka.yaml:14: a node loses its data"],
     );
     assert!(plan(&folder, &["--set", "expect.ignored_settings=[]"]).0.expect.ignored_settings.is_empty());
 }
@@ -208,11 +209,7 @@ fn a_review_reads_the_files_of_the_base_and_a_harmful_change_fails_at_its_line()
     let output = test.env("GITHUB_ACTIONS", "true").output().unwrap();
     assert_eq!(output.status.code(), Some(1), "{}", printed(&output));
     let changed = "changed: deploy/kafka.yaml:10 (cluster.config.min.insync.replicas)";
-    let fix = "min.insync.replicas = 2 for the cluster (deploy/kafka.yaml:10)";
-    assert_contains(
-        &printed(&output),
-        &["1 worse", changed, fix, "\n::error file=deploy/kafka.yaml,line=10,title=s::"],
-    );
+    assert_contains(&printed(&output), &["1 worse", changed, "\n::error file=deploy/kafka.yaml,line=10,title=s::"]);
 
     // A file that git ignores is the same on both sides.
     folder.write(MANIFEST, STRIMZI);

@@ -213,7 +213,7 @@ fn new_takes_the_topics_of_a_folder_and_skips_its_other_files() {
     std::os::unix::fs::symlink("..", cases.0.0.join("k8s/kafka/loop")).unwrap();
     let plan = cases.plan_from_topics("k8s").assert_warnings(&[]);
     let topics: Vec<_> = plan.topics().iter().map(|it| (it.name.as_str(), it.partitions, it.replication)).collect();
-    assert_eq!(topics[..2], [("audit", 1, 3), ("orders", 4, 2)]);
+    assert_eq!(topics[..2], [("orders", 4, 2), ("audit", 1, 3)]);
 }
 
 #[test]
@@ -307,7 +307,7 @@ fn a_description_that_is_incomplete_or_damaged_gets_a_warning_or_an_error() {
         .assert_warnings(&["its settings are missing, and partitions may be"]);
     let summary = "Topic: a PartitionCount: 2 ReplicationFactor: 1 Configs:\n";
     cases.write("short", &format!("{summary}Topic: a Partition: 1 Replicas: 7\nand so on"));
-    cases.plan_from_topics("short").assert_warnings(&["line 3 is not understood", "only 1 of the 2 partitions"]);
+    cases.plan_from_topics("short").assert_warnings(&["only 1 of the 2 partitions", "line 3 is not understood"]);
     cases.write("damaged", &format!("{summary}Topic: a Partition: 0 Replicas: 1,x"));
     cases.plan_from_topics("damaged").assert_refused("line 2: `1,x` cannot be read as replicas");
     cases.write("large", &summary.replace('2', "4000000000"));
@@ -321,7 +321,8 @@ fn a_replication_factor_that_was_raised_later_does_not_change_the_offsets_topic(
     let planned = cases.plan("topics-offsets-rf1", &["--properties", "offsets-raised-later.properties"]);
     let plan = planned
         .assert_warnings(&["offsets.topic.replication.factor is 3, but the scenario's own `__consumer_offsets` has 1"]);
-    assert_eq!(plan.topics()[1].assignment, Some(vec![vec![1]]));
+    let offsets = plan.topics().iter().find(|topic| topic.name == "__consumer_offsets").unwrap();
+    assert_eq!(offsets.assignment, Some(vec![vec![1]]));
     cases.with("offsets-raised-later.properties").assert_warnings(&["is applied as in a new cluster"]);
 }
 

@@ -1,6 +1,5 @@
 //! Tests runs that take their topics and their broker and client settings from the files of a user's Kafka cluster.
 
-use std::fs;
 use std::process::Output;
 
 use outcome::Verdict;

@@ -4,7 +4,6 @@ use plan::{FaultType, Plan};
 use scenario::Scenario;
 
 use super::script::{PRODUCER, run};
-use crate::support::resolve_text;
 
 const SCENARIO: &str = r#"
 phases = { warmup = "1s", chaos = "8s", settle = "6s" }

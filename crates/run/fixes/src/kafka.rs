@@ -156,20 +156,7 @@ fn timeouts(plan: &Plan, wait: &Wait) -> Vec<Candidate> {
 }
 
 fn other_settings(plan: &Plan, wait: &Wait) -> Vec<Candidate> {
-    let clients = clients(plan, wait);
-    let of_clients = clients.iter().flat_map(|(client, config)| with_defaults(plan, client, config));
-    with_spare_replica(plan, wait).into_iter().chain(of_clients).collect()
-}
-
-/// Lowers a minimum ISR that needs every replica by one, where it is set. Its default would also permit a loss.
-fn with_spare_replica(plan: &Plan, wait: &Wait) -> Option<Candidate> {
-    const MIN_ISR: &str = "min.insync.replicas";
-    let topic = plan.topics().iter().find(|topic| topic.name == wait.place && topic.replication >= 3)?;
-    if topic.effective_config(plan.machines()).integer(MIN_ISR) < i64::from(topic.replication) {
-        return None;
-    }
-    let owner = if topic.config.gives(MIN_ISR) { Candidate::of("topic", &topic.name) } else { Candidate::of_cluster() };
-    Some(owner.config((MIN_ISR, &(topic.replication - 1).to_string())))
+    clients(plan, wait).iter().flat_map(|(client, config)| with_defaults(plan, client, config)).collect()
 }
 
 /// The consumers that wait, alone or as a group.

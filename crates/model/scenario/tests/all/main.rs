@@ -30,6 +30,8 @@ mod swarm;
 mod variants;
 mod warnings;
 
+const ORDERS: &str = include_str!("orders.toml");
+
 /// Reads `scenarios/NAME.toml`. With `include_str!`, editing that file would recompile the tests.
 #[allow(clippy::disallowed_methods)]
 fn read_shipped(name: &str) -> String {

@@ -6,6 +6,8 @@ use odradek_scenario as scenario;
 use odradek_scenario::{Scenario, explain, template};
 use plan::{ClusterView, Config, Distribution, Duration, Plan, Rate, Scope, Selector, Size, Value};
 
+use crate::ORDERS;
+
 #[test]
 fn quantities_parse_and_print_exactly() {
     let nanos = |text: &str| Duration::parse(text).expect("a duration").nanos();
@@ -178,9 +180,9 @@ fn settings_fall_back_from_topic_to_broker_and_from_broker_to_cluster() {
     assert!(!given.contains(&"tickTime".to_string()), "a broker has no settings of the ensemble: {given:?}");
 }
 
-/// The template's plan for seed 1, after a change to its text.
+/// The plan of `ORDERS` for seed 1, after a change to its text.
 fn plan(change: impl Fn(String) -> String) -> Plan {
-    let text = change(template(plan::System::Kafka, "t"));
+    let text = change(ORDERS.to_owned());
     let scenario =
         Scenario::parse("t.toml", &text, &Default::default()).unwrap_or_else(|error| panic!("{error}\n{text}"));
     scenario.resolve(1, None).expect("1 is a seed")
@@ -345,7 +347,7 @@ fn every_documented_key_is_known_to_the_reader() {
 #[test]
 fn every_fault_kind_parses_with_its_required_parameters() {
     for form in plan::FAULTS {
-        let mut text = template(plan::System::Kafka, "t");
+        let mut text = ORDERS.to_owned();
         text.push_str(&format!("\n[[fault]]\nat = \"1s\"\nkind = \"{}\"\n", form.name));
         for parameter in form.parameters.iter().filter(|parameter| parameter.required) {
             let value = match (parameter.takes, parameter.name) {

@@ -1,13 +1,13 @@
 //! Legal but probably unintended input gets a warning before the run, with the line to change.
 
-use odradek_scenario::{Scenario, template};
+use odradek_scenario::Scenario;
 use plan::Plan;
 
-/// The plan of the template with ZooKeeper for seed 1, after a change to its text.
+use crate::ORDERS;
+
+/// The plan of `ORDERS` with ZooKeeper for seed 1, after a change to its text.
 fn plan(change: impl Fn(String) -> String) -> Plan {
-    let text = template(plan::System::Kafka, "t")
-        .replace("controllers = 3  ", "zookeepers = 3  ")
-        .replace("broker.session", "zookeeper.session");
+    let text = ORDERS.replace("controllers = 3", "zookeepers = 3").replace("broker.session", "zookeeper.session");
     plan_of(&change(text))
 }
 
@@ -20,7 +20,7 @@ fn plan_of(text: &str) -> Plan {
 /// Replaces `old` with `new`, and asserts that `expected` is the only warning.
 fn assert_warning(old: &str, new: &str, expected: &str) {
     let plan = plan(|text| {
-        assert_eq!(text.matches(old).count(), 1, "`{old}` occurs once in the template");
+        assert_eq!(text.matches(old).count(), 1, "`{old}` occurs once in the scenario");
         text.replace(old, new)
     });
     let found: Vec<String> = odradek_scenario::warnings(&plan).iter().map(|warning| warning.message.clone()).collect();
@@ -42,7 +42,7 @@ fn assert_warning(old: &str, new: &str, expected: &str) {
 #[test]
 fn warnings_for_a_kraft_cluster_use_kraft_timeouts() {
     let warnings_after = |old: &str, new: &str| {
-        let warnings = odradek_scenario::warnings(&plan_of(&template(plan::System::Kafka, "t").replace(old, new)));
+        let warnings = odradek_scenario::warnings(&plan_of(&ORDERS.replace(old, new)));
         warnings.iter().map(|warning| warning.message.clone()).collect::<Vec<_>>()
     };
     assert_eq!(
@@ -55,7 +55,7 @@ fn warnings_for_a_kraft_cluster_use_kraft_timeouts() {
         "another controller takes over in two seconds"
     );
     assert_eq!(
-        warnings_after("controllers = 3  ", "controllers = 4  "),
+        warnings_after("controllers = 3", "controllers = 4"),
         ["4 controllers tolerate no more failures than 3"]
     );
 }
@@ -85,7 +85,7 @@ fn short_faults_and_ineffective_settings_get_a_warning() {
         "at   = \"58s\"",
         "crash lasts until settle, 2s, zookeeper.session.timeout.ms is 6s: the broker's registration does not expire meanwhile",
     );
-    assert_warning("zookeepers = 3  ", "zookeepers = 4  ", "4 zookeepers tolerate no more failures than 3");
+    assert_warning("zookeepers = 3", "zookeepers = 4", "4 zookeepers tolerate no more failures than 3");
     assert_warning("\"6s\" }", "\"5s\" }", "zookeeper.session.timeout.ms is 5s, but the ensemble clamps it to 6s");
     assert_warning(
         "min.insync.replicas = 2",

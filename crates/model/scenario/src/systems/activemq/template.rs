@@ -12,8 +12,10 @@ intent = "No accepted message is lost when the primary crashes or cannot reach t
 
 cluster  = { system = "activemq", brokers = 2 }
 queue    = [{ name = "mail" }]
-producer = [{ name = "shop", queue = "mail", rate = "20/s", template = "order {n} of {key}", persistent = true }]
-consumer = [{ name = "mailer", queues = ["mail"], prefetch = 10, ack = "after-processing", process = "5ms" }]
+producer = [{ name = "shop", client = "amqp", queue = "mail", rate = "20/s",
+              template = "order {n} of {key}", persistent = true }]
+consumer = [{ name = "mailer", client = "amqp", queues = ["mail"],
+              prefetch = 10, ack = "after-processing", process = "5ms" }]
 phases   = { warmup = "10s", chaos = "60s", settle = "60s" }
 
 # `at` counts from the start of chaos. The consumer stalls first, so that messages are in flight when it dies.
