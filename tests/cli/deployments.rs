@@ -218,3 +218,12 @@ fn a_review_reads_the_files_of_the_base_and_a_harmful_change_fails_at_its_line()
     git(&folder, "commit --quiet --all --message=rendered");
     assert_contains(&assert_status(&folder, "test --against HEAD", 1), &["NOT COMPARED", "the same deploy/kafka.yaml"]);
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_fix_names_the_line_of_the_manifest() {
+    let folder = project("from-fix");
+    folder.write(MANIFEST, STRIMZI.replace("min.insync.replicas: 2", "broker.session.timeout.ms: 60000"));
+    let screen = assert_status(&folder, &format!("run {SCENARIO} --trace none"), 1);
+    assert_contains(&screen, &["broker.session.timeout.ms = \"15s\" for the cluster (deploy/kafka.yaml:10)"]);
+}
