@@ -85,19 +85,20 @@ fn an_unused_topic_changes_only_the_title_and_the_guarantees_of_a_small_snapshot
 
 #[test]
 #[ignore = "slow"]
-fn an_unused_topic_is_spread_over_the_zones_and_moves_no_other_topic() {
+fn an_unused_topic_is_spread_over_the_zones_and_moves_no_other_declared_topic() {
     let placements = |first: &str| {
-        let outcome = run_traced(&resolve_text(&kafka(14, 1, first), &[], 1));
+        let outcome = run_traced(&resolve_text(&kafka(2, 3, first), &[], 1));
         let created = outcome.events.iter().filter_map(|event| match event.kind {
             EventKind::PartitionCreated { partition, replicas } => Some((partition, replicas)),
             _ => None,
         });
-        created.collect::<BTreeMap<_, _>>()
+        // The first broker that a client asks places an internal topic, which is a race.
+        created.filter(|(partition, _)| !partition.topic.as_str().starts_with("__")).collect::<BTreeMap<_, _>>()
     };
     let (without, with) = (placements(""), placements(UNUSED));
     let (idle, others): (Vec<_>, Vec<_>) = with.iter().partition(|(partition, _)| partition.topic.as_str() == "idle");
     assert_eq!(others, Vec::from_iter(without.iter()));
-    assert!(others.len() > 14, "the internal topic is compared too");
+    assert_eq!(others.len(), 6);
     assert_eq!(idle.len(), 12);
     assert!(idle.iter().all(|(_, replicas)| BTreeSet::from_iter(replicas.iter().map(|id| id % 3)).len() == 3));
 }

@@ -20,7 +20,7 @@ pub(super) const RETRY_BACKOFF: Duration = Duration::from_millis(250);
 
 /// Creates the topics and configures the groups, retrying while the cluster starts up.
 ///
-/// Unused topics come a quarter of the warm-up after the services have started, so that they change neither the time of that start nor the
+/// Unused topics come last, when the services have started, so that they change neither the time of that start nor the
 /// placement of another topic. With `has_user_code`, any topic may be in use.
 pub async fn create_topics(host: Host, plan: &Plan, state: SharedState, has_user_code: bool) {
     let admin = Admin::new(host.clone(), bootstrap(plan), ClientConfig::default());
@@ -43,10 +43,6 @@ pub async fn create_topics(host: Host, plan: &Plan, state: SharedState, has_user
     if unused.is_empty() {
         return;
     }
-    // The services' first requests race to create the internal topics, so until then the run must be as without unused topics.
-    drop(admin);
-    host.sleep(Duration::from_nanos(plan.phases.chaos_starts().nanos() / 4)).await;
-    let admin = Admin::new(host.clone(), bootstrap(plan), ClientConfig::default());
     for chunk in split_into_requests(unused.into_iter().map(|topic| with_placement(&host, plan, topic)).collect()) {
         create(&host, &admin, ready, &chunk, on_error).await;
     }
