@@ -169,8 +169,11 @@ mod tests {
 
     #[test]
     fn columns_that_do_not_fit_continue_in_a_block_that_repeats_the_names() {
-        let flow =
-            |index| FlowRecord { flow: format!("flow-{index}"), duplicates: 1_000 + index, ..FlowRecord::default() };
+        let flow = |index: u64| FlowRecord {
+            flow: format!("flow-{index}"),
+            duplicates: 1_000 + index,
+            ..FlowRecord::default()
+        };
         let record = RunRecord { verdict: Verdict::Pass, flows: (0..12).map(flow).collect(), ..RunRecord::default() };
         let mut series = Series::default();
         series.add(&Figures::of(&record), "");
