@@ -11,7 +11,7 @@ use harness::topology::{Topology, Wording, is_reading_member};
 use host::BoxFuture;
 use judge::{ClusterJudge, Context, FateRow, ScannedReplica};
 use kafka_oracle::KafkaJudge;
-use plan::{Consumer, Duration, Plan, Producer};
+use plan::{Consumer, Duration, Network, Plan, Producer};
 use state::ClusterState;
 use trace::{EventId, Name, QuorumRole, ZabRole, broker_id};
 
@@ -23,8 +23,6 @@ use crate::{context, files, nodes, results, scan, services};
 
 /// Longer than the default of each timeout after a fault.
 const MIN_TIME_BEFORE_SKIPPING: Duration = Duration::from_secs(600);
-/// The longest time between two retransmissions of TCP.
-const MAX_RETRANSMISSION: Duration = Duration::from_secs(120);
 
 /// A Kafka cluster with ZooKeeper or KRaft.
 #[derive(Default)]
@@ -117,7 +115,11 @@ impl Cluster for Kafka {
             consumer.config.duration("session.timeout.ms").plus(consumer.config.duration("max.poll.interval.ms"))
         };
         let timeouts = plan.consumers.iter().map(of_consumer).chain([Duration::from_secs(leader_check.min(1 << 30))]);
-        Some(timeouts.map(|timeout| timeout.plus(MAX_RETRANSMISSION)).fold(MIN_TIME_BEFORE_SKIPPING, Duration::max))
+        Some(
+            timeouts
+                .map(|timeout| timeout.plus(Network::MAX_RETRANSMISSION))
+                .fold(MIN_TIME_BEFORE_SKIPPING, Duration::max),
+        )
     }
 
     fn start_operator(&self, run: &RunContext, fault_index: usize, cause: EventId) {

@@ -40,6 +40,9 @@ declare_keys! {
 }
 
 impl Network {
+    /// The longest time between two retransmissions of TCP.
+    pub const MAX_RETRANSMISSION: crate::Duration = crate::Duration::from_secs(120);
+
     /// The greater of each percentile within a zone and between zones.
     pub fn worst_latency(&self) -> Latency {
         let across = self.zone_latency.unwrap_or(self.latency);

@@ -1,14 +1,12 @@
 //! Derives the length of the settle phase from a plan's timeouts, for a scenario that gives none.
 
-use plan::{Commit, Duration, Plan};
+use plan::{Commit, Duration, Network, Plan};
 
 use super::parts::{is_kraft, members, readers, writers};
 use crate::draw::swarm::Draw;
 
 /// The time for elections, backoffs and backlogs, which no timeout bounds.
 const MARGIN: Duration = Duration::from_secs(15);
-/// After an outage, TCP tries again only after up to as long again, and at most after this time.
-const MAX_RETRANSMISSION: Duration = Duration::from_secs(120);
 /// The longest time that is added for a share consumer to catch up.
 const MAX_CATCH_UP: Duration = Duration::from_secs(30);
 
@@ -66,7 +64,8 @@ pub(super) fn derive(plan: &Plan, draw: &mut Draw<'_>) {
             waits.push(consumer.config.duration("default.api.timeout.ms"));
         }
     }
-    let retransmission = plan.phases.chaos.min(MAX_RETRANSMISSION);
+    // After an outage, TCP tries again only after up to as long again.
+    let retransmission = plan.phases.chaos.min(Network::MAX_RETRANSMISSION);
     let settle = retransmission.plus(session).plus(waits.into_iter().max().unwrap_or_default()).plus(MARGIN);
     draw.settle_within(plan, settle.millis().div_ceil(1_000));
 }
