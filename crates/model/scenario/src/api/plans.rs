@@ -37,7 +37,7 @@ pub fn parse_condition(system: System, text: &str) -> Result<Condition, Problem>
 
 /// Warnings about legal but probably unintended input, such as a fault that is too short to have an effect.
 pub fn warnings(plan: &Plan) -> Vec<Diagnostic> {
-    lint::find(systems::of_plan(plan), plan).diagnostics
+    lint::find(systems::of_plan(plan), plan).listed()
 }
 
 /// The parts of the plan that a run does not apply as they are written, each with its path. They make it incomplete.

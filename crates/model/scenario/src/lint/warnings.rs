@@ -1,9 +1,13 @@
 //! Collects the warnings about a plan, each at its place in the file.
 
+use indexmap::IndexMap;
 use plan::location::{Location, locate};
 use plan::{Diagnostic, FileLine, Plan, Problem};
 
 use super::dialect::Warning;
+
+/// With more warnings about one place, only the first is listed. The parts of a pattern all have its place.
+const MAX_LISTED: usize = 6;
 
 /// The warnings so far.
 pub(crate) struct Warnings<'p> {
@@ -39,6 +43,25 @@ impl<'p> Warnings<'p> {
         };
         let at_file = || Diagnostic::of_file(&origin.file, format!("{}: {}", paths[0], problem.message), help);
         self.diagnostics.push(paths.iter().find_map(at_path).unwrap_or_else(at_file));
+    }
+
+    /// The distinct warnings, with those about one place together. Many of those with the same help are counted.
+    pub(crate) fn listed(self) -> Vec<Diagnostic> {
+        let mut by_place: IndexMap<_, Vec<Diagnostic>> = IndexMap::new();
+        for (index, warning) in self.diagnostics.into_iter().enumerate() {
+            // A warning without a line has a place of its own.
+            let column = if warning.line == 0 { index } else { warning.column };
+            let place = (warning.file.clone(), warning.line, column, warning.suggestion.clone());
+            let alike = by_place.entry(place).or_default();
+            if !alike.contains(&warning) {
+                alike.push(warning);
+            }
+        }
+        for alike in by_place.values_mut().filter(|alike| alike.len() > MAX_LISTED) {
+            let further = alike.drain(1..).count();
+            alike[0].message += &format!(" (and {further} further warnings about this line)");
+        }
+        by_place.into_values().flatten().collect()
     }
 }
 

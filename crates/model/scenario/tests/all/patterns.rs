@@ -106,3 +106,16 @@ fn a_pattern_covers_the_queues_of_definitions_with_a_consumer_for_each_virtual_h
     assert_eq!(producers(&plan), ["w-a a 2/s", "w-shop_b shop/b 2/s"]);
     assert_eq!(Vec::from_iter(plan.consumers.iter().map(|it| it.name.as_str())), ["r", "r-shop"]);
 }
+
+#[test]
+fn the_warnings_about_the_parts_of_a_pattern_are_counted() {
+    let topics = (0..8).map(|number| format!("[[topic]]\nname = 't{number}'\nreplication = 3\n"));
+    let text = format!(
+        "{HEAD}cluster = {{ brokers = 3, controllers = 3, config = {{ min.insync.replicas = 2 }} }}
+        producer = [{{ name = 'w', topic = '*', rate = '8/s', config = {{ acks = 1 }} }}]\n{}",
+        topics.collect::<String>()
+    );
+    let messages = Vec::from_iter(odradek_scenario::warnings(&resolve(&text, &[])).into_iter().map(|it| it.message));
+    let first = "min.insync.replicas of `t0` does not apply to `w-t0`, which has acks=1";
+    assert_eq!(messages, [format!("{first} (and 7 further warnings about this line)")]);
+}
