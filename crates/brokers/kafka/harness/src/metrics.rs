@@ -1,6 +1,7 @@
 //! Evaluates Kafka's condition functions on the cluster state.
 
 use std::cell::LazyCell;
+use std::ops::RangeInclusive;
 
 use harness::topology::nodes_of;
 use plan::{Consumer, Function, Plan, Target};
@@ -154,17 +155,30 @@ impl KafkaView<'_> {
         self.plan.group(name)?.iter().map(lag_of).try_fold(0, |worst, lag| Some(worst.max(lag?)))
     }
 
-    /// The maximum of a duration over the partitions of `target`.
-    fn longest(&self, target: &Target, of: impl Fn(&Partition, &PartitionState) -> u64) -> Option<i64> {
-        let (Target::Name(topic) | Target::Partition(topic, _)) = target else { return None };
-        let of_topic = self.state.partitions.range(Partition::new(topic, 0)..=Partition::new(topic, i32::MAX));
-        let partitions = of_topic.filter(|(partition, _)| is_in(target, partition));
-        partitions.map(|(partition, state)| of(partition, state) as i64).max()
+    /// The partitions of a topic, or the one that `target` names.
+    fn partitions_of(&self, target: &Target) -> Option<RangeInclusive<Partition>> {
+        let (topic, first, last) = match target {
+            Target::Name(topic) => (topic, 0, i32::MAX),
+            Target::Partition(topic, index) => (topic, *index as i32, *index as i32),
+            _ => return None,
+        };
+        let partitions = Partition::new(topic, first)..=Partition::new(topic, last);
+        self.state.partitions.range(partitions.clone()).next().map(|_| partitions)
     }
 
-    fn blocked(&self, partition: &Partition) -> u64 {
-        let producers = self.state.clients.values().filter_map(|client| client.partitions.get(partition));
-        producers.map(|counters| counters.blocked.current_duration(self.now)).max().unwrap_or(0)
+    fn leaderless(&self, target: &Target) -> Option<i64> {
+        let partitions = self.state.partitions.range(self.partitions_of(target)?);
+        let since = partitions.filter_map(|(_, state)| state.leaderless_since).min();
+        Some(since.map_or(0, |since| self.now.saturating_sub(since)) as i64)
+    }
+
+    fn blocked(&self, target: &Target) -> Option<i64> {
+        let (first, last) = self.partitions_of(target)?.into_inner();
+        let is_match = |it: &Partition| it.topic == first.topic && (first.index..=last.index).contains(&it.index);
+        // A reader may have thousands of partitions, and no wait.
+        let writers = self.state.clients.values().filter(|client| client.sent > 0);
+        let counters = writers.flat_map(|client| &client.partitions).filter(|(partition, _)| is_match(partition));
+        Some(counters.map(|(_, counters)| counters.blocked.open_duration(self.now)).max().unwrap_or(0) as i64)
     }
 
     /// The value of a function; `None` while it is unknown.
@@ -202,9 +216,8 @@ impl KafkaView<'_> {
             // A group that no member has joined yet has 0 generations and 0 members.
             "generations" => of_name(&|name| Some(self.group(name).map_or(0, |group| group.generations as i64))),
             "members" => of_name(&|name| Some(self.group(name).map_or(0, |group| i64::from(group.size)))),
-            "blocked" => self.longest(target, |partition, _| self.blocked(partition)),
-            "leaderless" => self
-                .longest(target, |_, state| state.leaderless_since.map_or(0, |since| self.now.saturating_sub(since))),
+            "blocked" => self.blocked(target),
+            "leaderless" => self.leaderless(target),
             "acked" => self.records(target, |client| client.acked, |counters| counters.acked),
             "failed" => Some(self.failed(target, is_counted) as i64),
             "refused" => {

@@ -64,7 +64,7 @@ fn of_service(view: &View<'_>, function: &str, name: &str) -> Option<u64> {
         |count: fn(&ClientState) -> u64| nodes.iter().filter_map(|node| view.state.clients.get(node)).map(count).sum();
     let publishers = nodes.iter().filter_map(|node| view.state.queueing.publishers.get(node));
     Some(match function {
-        "blocked" => publishers.map(|it: &PublisherState| it.blocked.current_duration(view.now)).max().unwrap_or(0),
+        "blocked" => publishers.map(|it: &PublisherState| it.blocked.open_duration(view.now)).max().unwrap_or(0),
         "failed" => publishers.map(|it| it.failed_attempts).sum(),
         "acked" => sum(|client| client.acked),
         "delivered" => sum(|client| client.polled),

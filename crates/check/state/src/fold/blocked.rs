@@ -78,6 +78,15 @@ impl Blocked {
         self.since.filter(|_| self.is_waiting()).map_or(0, |since| now.saturating_sub(since))
     }
 
+    /// As [`Blocked::current_duration`], but a wait keeps its length while the next record can still continue it. So this value
+    /// never grows by more than the time that passes and [`OUTAGE_THRESHOLD_NS`].
+    pub fn open_duration(&self, now: u64) -> u64 {
+        match (self.since, self.idle) {
+            (Some(since), Some(idle)) if now.saturating_sub(idle) <= OUTAGE_THRESHOLD_NS => idle - since,
+            _ => self.current_duration(now),
+        }
+    }
+
     /// The duration of the longest outage up to `now`, including the current one.
     pub fn longest(&self, now: u64) -> u64 {
         self.longest.max(self.open_outage_duration(now))
@@ -141,6 +150,16 @@ mod tests {
     use super::*;
 
     const SECOND: u64 = 1_000_000_000;
+
+    #[test]
+    fn a_wait_keeps_its_length_for_a_second_after_its_last_record_has_failed() {
+        let mut blocked = Blocked::default();
+        blocked.on_sent(0);
+        blocked.on_failed(9 * SECOND);
+        assert_eq!([10 * SECOND, 10 * SECOND + 1].map(|now| blocked.open_duration(now)), [9 * SECOND, 0]);
+        blocked.on_sent(10 * SECOND);
+        assert_eq!(blocked.open_duration(10 * SECOND), 10 * SECOND);
+    }
 
     #[test]
     fn an_outage_lasts_from_the_first_pending_record_to_the_next_acknowledgement() {

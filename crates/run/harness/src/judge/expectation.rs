@@ -6,7 +6,7 @@ use sorted::Set;
 use trace::{Event, EventId, EventKind, Impact, Phase};
 
 use super::obstacles;
-use super::traffic::depends_on_traffic;
+use super::traffic::{depends_on_traffic, time_until_true};
 use super::view::View;
 
 /// Tracks the scenario's expectations and notes during a run.
@@ -27,6 +27,8 @@ struct NeverCondition {
     /// Whether the condition ever had a value.
     was_known: bool,
     depends_on_traffic: bool,
+    /// The time before which the condition cannot be true, and is not evaluated.
+    false_until: u64,
     /// Whether the condition has been true. It is reported only once.
     missed: bool,
 }
@@ -55,6 +57,7 @@ impl Expectations {
             condition: condition.for_any_partition(),
             was_known: false,
             depends_on_traffic: depends_on_traffic(condition),
+            false_until: 0,
             missed: false,
         };
         let note = |trigger: &Trigger| NoteTrigger {
@@ -88,11 +91,15 @@ impl Expectations {
         self.eventually.iter().any(|it| !it.reached && it.missed.is_none())
     }
 
-    /// Whether traffic alone can currently decide an expectation or trigger a note.
-    pub fn depend_on_traffic(&self) -> bool {
-        self.never.iter().any(|it| !it.missed && it.depends_on_traffic)
-            || (self.settle.is_some() && self.await_condition())
-            || self.notes.iter().flatten().any(|it| it.depends_on_traffic)
+    /// The time from which traffic alone can decide an expectation or trigger a note, in the current state.
+    pub fn depend_on_traffic_from(&self) -> u64 {
+        let awaits_event = (self.settle.is_some() && self.await_condition())
+            || self.notes.iter().flatten().any(|it| it.depends_on_traffic);
+        if awaits_event {
+            return 0;
+        }
+        let open = self.never.iter().filter(|it| !it.missed && it.depends_on_traffic);
+        open.map(|it| it.false_until).min().unwrap_or(u64::MAX)
     }
 
     /// Evaluates the conditions that `impact` affects, in the state after `cause`. Returns the indexes of the notes to
@@ -104,9 +111,13 @@ impl Expectations {
         impact: Impact,
         findings: &mut Vec<Finding>,
     ) -> Vec<u32> {
-        let open = self.never.iter_mut().filter(|it| !it.missed && impact.affects(it.depends_on_traffic));
-        for NeverCondition { written, condition, was_known, missed, .. } in open {
-            let holds = condition.holds(view);
+        let open = self.never.iter_mut().filter(|it| !it.missed && view.now >= it.false_until);
+        for NeverCondition { written, condition, was_known, false_until, missed, .. } in
+            open.filter(|it| impact.affects(it.depends_on_traffic))
+        {
+            let time = time_until_true(written, view);
+            *false_until = view.now.saturating_add(time);
+            let holds = if time > 0 { Some(false) } else { condition.holds(view) };
             *was_known |= holds.is_some();
             if holds == Some(true) {
                 *missed = true;

@@ -212,19 +212,19 @@ impl Judge {
             return self.emit_violations();
         }
         let folds = &mut *self.folds();
-        // A pending condition must be evaluated after each record.
-        let has_pending_condition = |folds: &Folds| {
-            !self.0.triggers.is_empty()
-                || folds.expectations.depend_on_traffic()
-                || folds.history.event_counts.is_counting()
+        // From this time on, a pending condition must be evaluated after each record.
+        let pending_from = |folds: &Folds| {
+            let is_armed = !self.0.triggers.is_empty() || folds.history.event_counts.is_counting();
+            if is_armed { 0 } else { folds.expectations.depend_on_traffic_from() }
         };
-        let mut is_waiting = has_pending_condition(folds);
+        let mut needs_all_from = pending_from(folds);
         for range in events.iter() {
-            if is_routine(&range.first().kind) && !is_waiting && !folds.digest.needs_event_at(range.first().at) {
+            let Event { at, kind, .. } = range.first();
+            if is_routine(kind) && *at < needs_all_from && !folds.digest.needs_event_at(*at) {
                 folds.state.apply_range(range);
             } else {
                 range.events().for_each(|event| self.observe(folds, &event));
-                is_waiting = has_pending_condition(folds);
+                needs_all_from = pending_from(folds);
             }
             folds.oracles.observe_range(range, &mut folds.findings);
         }

@@ -131,7 +131,7 @@ impl QueueState {
 
     /// The time in nanoseconds for which the most affected publisher has been blocked at `now`.
     pub fn blocked_for(&self, now: u64) -> u64 {
-        self.blocked.values().map(|blocked| blocked.current_duration(now)).max().unwrap_or(0)
+        self.blocked.values().map(|blocked| blocked.open_duration(now)).max().unwrap_or(0)
     }
 
     /// The time in nanoseconds for which the queue has had no running leader at `now`.
