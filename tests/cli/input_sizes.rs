@@ -75,11 +75,11 @@ fn oversized_runs_are_refused_on_every_system() {
     folder.write("share.toml", include_str!("../cases/verdicts/share-group-memory.toml"));
     folder.write("topic.toml", SUBSCRIBERS);
     for arguments in [
-        "quorum.toml --set producer.p0.rate=50000/s",
+        "quorum.toml --set producer.p0.rate=50000/s --set consumer.c0.process=1ms",
         "quorum.toml --set producer.p0.rate=20/s --set producer.p0.value=400kB --set consumer.c0.process=1s",
         "share.toml --set producer.p0.rate=100000/s --set producer.p0.value=200B",
-        "topic.toml --set consumer.c.count=10",
-        "topic.toml --set producer.p.count=1 --set producer.p.rate=20/s --set phases.chaos=72h --set producer.p.confirms=false",
+        "topic.toml --set consumer.c.count=10 --set consumer.c.process=10ms",
+        "topic.toml --set producer.p.count=1 --set producer.p.rate=20/s --set phases.chaos=72h --set consumer.c.process=10s",
     ] {
         assert_refused(&folder, &format!(r#""$0" run {arguments}"#), "3.8GiB");
     }

@@ -20,7 +20,7 @@ const BYTES_PER_BATCH: f64 = 1_000.0;
 /// The memory for each stored byte of a value: the log, and the buffers that it has outgrown.
 const BYTES_PER_STORED_BYTE: f64 = 1.5;
 /// A replica without records: its files, and its state in the broker, the clients and the checks.
-const BYTES_PER_REPLICA: f64 = 22_000.0;
+const BYTES_PER_REPLICA: f64 = 40_000.0;
 /// The most that the requests and responses of the final read hold at one time.
 const MAX_BUFFERED_BYTES: f64 = 48.0 * MIB;
 

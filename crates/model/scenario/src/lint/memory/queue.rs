@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use plan::{ActiveMqClient, Plan, Producer, Queue, QueueType};
+use plan::{ActiveMqClient, Consumer, Plan, Producer, Queue, QueueType};
 
 use super::{Estimate, Load, MIB, seconds};
 
@@ -99,13 +99,18 @@ fn has_only_plain_clients(plan: &Plan) -> bool {
         && plan.consumers.iter().flat_map(|it| &it.receiver).all(|receiver| receiver.selector.is_none())
 }
 
-/// The load that a producer can send. A JMS client waits for each response, which takes four frames and a sync.
+/// The mean time in seconds of a request that ActiveMQ answers after a write: four frames and a sync.
+fn synced_request_time(plan: &Plan) -> f64 {
+    // The mean of a latency with the default spread is 1.6 times its median.
+    1.6 * (4.0 * seconds(plan.network.worst_latency().p50) + seconds(plan.disk.sync.p50))
+}
+
+/// The load that a producer can send. A JMS client waits for each response.
 fn sent(plan: &Plan, producer: &Producer) -> Load {
     let is_blocking = producer.activemq_client == ActiveMqClient::Jms
         && producer.publisher.as_ref().is_some_and(|publisher| publisher.confirms);
-    // The mean of a latency with the default spread is 1.6 times its median.
-    let send = 1.6 * (4.0 * seconds(plan.network.worst_latency().p50) + seconds(plan.disk.sync.p50));
-    let share = if is_blocking { (seconds(producer.rate.interval()) / send).min(1.0) } else { 1.0 };
+    let share =
+        if is_blocking { (seconds(producer.rate.interval()) / synced_request_time(plan)).min(1.0) } else { 1.0 };
     let mut load = Load::default();
     load.add(Load::of(plan, producer), share);
     load
@@ -138,7 +143,14 @@ fn waiting_share(plan: &Plan, queue: &Queue, load: Load) -> f64 {
         || plan.machines().config.given().any(|(name, _)| is_limit(name))
         || plan.producers.iter().flat_map(|it| &it.publisher).any(|publisher| publisher.expiration.is_some());
     let consumers = plan.consumers.iter().filter(|consumer| consumer.topics.contains(&queue.name));
-    let rate: f64 = consumers.map(|consumer| f64::from(consumer.count) / seconds(consumer.process)).sum();
+    let is_persistent = plan.producers.iter().flat_map(|it| &it.publisher).all(|publisher| publisher.persistent);
+    let is_in_store = queue.queue_type == QueueType::Shared && queue.durable && is_persistent;
+    let time_per_message = |consumer: &Consumer| {
+        // ActiveMQ gives an AMQP consumer one stored message for each sync.
+        let waits_for_sync = is_in_store && consumer.activemq_client == ActiveMqClient::Amqp;
+        seconds(consumer.process).max(if waits_for_sync { synced_request_time(plan) } else { 0.0 })
+    };
+    let rate: f64 = consumers.map(|consumer| f64::from(consumer.count) / time_per_message(consumer)).sum();
     let consumed = rate * seconds(plan.phases.producers_stop());
     if is_bounded || consumed >= load.records { 0.0 } else { 1.0 - consumed / load.records }
 }
