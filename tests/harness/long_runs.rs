@@ -82,7 +82,7 @@ fn message_stream(system: &str, set: &[&str]) -> Plan {
         cluster = {{ system = "{system}", brokers = {brokers} }}
         queue = [{{ name = "q" }}]
         producer = [{{ name = "p", count = 20, queue = "q", rate = "25/s", value = "20B" }}]
-        consumer = [{{ name = "c", count = 3, queues = ["q"], process = "1ms", prefetch = 200 }}]
+        consumer = [{{ name = "c", count = 12, queues = ["q"], process = "1ms", prefetch = 200 }}]
         phases = {{ warmup = "5s", chaos = "60s", settle = "30s" }}
         fault = [{{ id = "f", at = "40s", kind = "crash", node = "{leader}", down = "3s" }}]"#
     );

@@ -144,7 +144,7 @@ fn a_scenario_with_the_topics_of_a_cluster_runs_with_its_settings() {
 
     folder.write("topics.txt", "Error: no such broker\n");
     let output = assert_exit(&folder.0, &["new", "none", "--topics", "topics.txt"], 2);
-    assert!(text(&output.stderr).contains("topics.txt: no topics found"), "{}", text(&output.stderr));
+    assert!(text(&output.stderr).contains("topics.txt:1: this file describes no cluster"), "{}", text(&output.stderr));
 }
 
 #[test]

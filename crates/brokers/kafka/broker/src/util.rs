@@ -159,7 +159,6 @@ pub fn code<T>(result: &Result<T, ErrorCode>) -> i16 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::task::{Context, Waker};
 
     #[test]
     fn broker_list_drops_ids_that_it_cannot_hold() {
