@@ -133,7 +133,7 @@ impl<'a> SweepRuns<'a> {
         }
         let can_show = |mark: &&String| !plan.original.is_selected() || original::support::can_show(plan, mark);
         let (summary, installed) = report.programs.take().map(|it| (it.summary, it.installed)).unzip();
-        let has_guarantees = job.variant.is_some() && report.outcome.record.verdict != Verdict::Error;
+        let has_guarantees = report.outcome.record.verdict != Verdict::Error;
         let line = Line {
             key: key_of_plan(plan.clone(), job.variant),
             commit: build::commit().into(),

@@ -116,7 +116,7 @@ pub struct Line {
     /// The value of `--vary`, whose [name](Varied::name) the record has as its variant.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub varied: Option<Varied>,
-    /// The guarantees of a variant's run. Older builds did not record them.
+    /// The guarantees of a run that did not break. Older builds did not record them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub guarantees: Option<Guarantees>,
     /// The files, warnings and last lines of the programs, if the plan has any.
