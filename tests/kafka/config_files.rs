@@ -309,7 +309,7 @@ fn a_description_that_is_incomplete_or_damaged_gets_a_warning_or_an_error() {
     cases.write("short", &format!("{summary}Topic: a Partition: 1 Replicas: 7\nand so on"));
     cases.plan_from_topics("short").assert_warnings(&["only 1 of the 2 partitions", "line 3 is not understood"]);
     cases.write("damaged", &format!("{summary}Topic: a Partition: 0 Replicas: 1,x"));
-    cases.plan_from_topics("damaged").assert_refused("line 2: `1,x` cannot be read as replicas");
+    cases.plan_from_topics("damaged").assert_refused("damaged:2: `1,x` cannot be read as replicas");
     cases.write("large", &summary.replace('2', "4000000000"));
     cases.plan_from_topics("large").assert_refused("the limit is 1000");
 }
