@@ -110,9 +110,13 @@ fn append_problem(
 /// Describes the first mismatch between an epoch cache and the log. Below `cleaned`, some or all batches of an epoch
 /// may be gone.
 fn epoch_cache_mismatch(epochs: &[(i32, i64)], replica: &Replica, cleaned: i64) -> Option<String> {
-    let mut log: Vec<(i32, i64)> = Vec::new();
+    let batches = || replica.log.batches().iter().filter(|batch| batch.base >= replica.log.start);
+    // Kafka moves the first entry to the log start (`truncateFromStart`), where compaction may have left no batch.
+    let starts_in_gap = replica.log.start < cleaned && batches().next().is_none_or(|it| it.base > replica.log.start);
+    let moved = epochs.first().filter(|(_, start)| starts_in_gap && *start == replica.log.start);
+    let mut log = Vec::from_iter(moved.copied());
     let known = |epoch: i32| epochs.iter().find(|(known, _)| *known == epoch).map(|(_, start)| *start);
-    for batch in replica.log.batches().iter().filter(|batch| batch.base >= replica.log.start) {
+    for batch in batches() {
         if log.last().is_some_and(|(epoch, _)| *epoch == batch.epoch) {
             continue;
         }
@@ -237,6 +241,18 @@ mod tests {
         two_epochs().epoch_cache(3, &[(1, 2)]).assert_violations(&["epoch-cache"]);
         two_epochs().epoch_cache(3, &[(0, 0), (1, 1)]).assert_violations(&["epoch-cache"]);
         two_epochs().epoch_cache(3, &[(0, 0), (1, 2), (4, 3)]).assert_violations(&["epoch-cache"]);
+    }
+
+    #[test]
+    fn first_epoch_may_begin_at_a_log_start_in_a_gap_of_compaction() {
+        let with_cache = |upto: i64, start: i64| {
+            let mut run = new_run();
+            run.commit(2).append(2, 5, 1, 0, 7).clean(1, upto).log_start(2, 3).epoch_cache(2, &[(0, start)]);
+            run
+        };
+        with_cache(5, 3).assert_passes();
+        with_cache(5, 4).assert_violations(&["epoch-cache"]);
+        with_cache(2, 3).assert_violations(&["epoch-cache"]);
     }
 
     #[test]
