@@ -108,7 +108,10 @@ fn a_topic_is_used_if_a_fault_or_a_condition_names_it_and_not_if_prose_does() {
     let scenario = kafka(1, 3, UNUSED);
     let unused = |text: &str| resolve_text(text, &[], 1).unused_topics().len();
     assert_eq!(unused(&scenario), 1);
-    assert_eq!(unused(&format!("{scenario}[[note]]\nwhen = 'leader-changed'\ntext.en = 'Nobody uses idle'")), 1);
+    assert_eq!(
+        unused(&format!("{scenario}[[note]]\nwhen = 'leader-changed'\ntext.en = 'The topic idle has no client'")),
+        1
+    );
     assert_eq!(unused(&scenario.replace("zone(b)", "leader(idle/0)")), 0);
     assert_eq!(unused(&format!("{scenario}[expect]\nnever = ['isr(idle/0) == 1']")), 0);
 }

@@ -78,7 +78,7 @@ macro_rules! metrics {
                 match self { $(Metric::$variant => Unit::$unit,)* }
             }
 
-            /// Its definition, in a few words.
+            /// The figure's definition, in a few words.
             pub const fn meaning(self) -> &'static str {
                 match self { $(Metric::$variant => $meaning,)* }
             }

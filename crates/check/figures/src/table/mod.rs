@@ -94,7 +94,7 @@ pub struct Cell {
     pub figure: Figure,
     /// The unit of its values.
     pub unit: Unit,
-    /// Its values.
+    /// The figure's values.
     #[serde(flatten)]
     pub spread: Spread,
 }

@@ -216,7 +216,7 @@ fn by_topic(summary: &Summary, time: impl Fn(&TopicRow) -> u64) -> BTreeMap<Stri
     summary.topics.iter().map(|row| (row.topic.to_string(), seconds(time(row)))).collect()
 }
 
-/// See [`RunRecord::read_wait_seconds`]. A topic that nobody reads has no entry.
+/// See [`RunRecord::read_wait_seconds`]. A topic without a reader has no entry.
 fn read_waits(summary: &Summary, services: &[ServiceRow]) -> BTreeMap<String, f64> {
     let polled = summary.topics.iter().filter(|row| row.end_to_end.count > 0);
     let mut waits: BTreeMap<String, f64> =
