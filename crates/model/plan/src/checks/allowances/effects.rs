@@ -21,6 +21,8 @@ pub enum Effect {
     Loss,
     /// Clients see two different logs of one partition.
     History,
+    /// A record is missed or repeated, or is not where its acknowledgement or its order says.
+    Placement,
 }
 
 impl Effect {
@@ -35,6 +37,7 @@ impl Effect {
         Effect::Logs,
         Effect::Loss,
         Effect::History,
+        Effect::Placement,
     ];
 
     /// The name in the manual and in `odradek explain`.
@@ -49,6 +52,7 @@ impl Effect {
             Effect::Logs => "logs",
             Effect::Loss => "loss",
             Effect::History => "history",
+            Effect::Placement => "placement",
         }
     }
 
@@ -90,6 +94,9 @@ impl Effect {
             Effect::History => &[
                 "duplicate", "out-of-order", "inconsistent-offsets", "nonmonotonic-poll", "poll-skip",
                 "client-contract", "unseen/acked", "unprocessed/committed", "never-read/offset-reset",
+            ],
+            Effect::Placement => &[
+                "unseen/acked", "duplicate/polled", "idempotence/acked-elsewhere", "out-of-order/stored",
             ],
         }
     }

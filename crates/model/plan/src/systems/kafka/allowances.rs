@@ -208,11 +208,19 @@ declare_allowances! {
         lasts: "until the follower's log is truncated or deleted",
         releases: Releases::ZooKeeper,
     }
+    "diverged-log" {
+        meaning: "After an unclean election, an offset may get another record, and the leader accepts any sequence \
+            number from a producer whose state it lacks. A consumer goes back only to where its leader epoch ends (KIP-320).",
+        effects: [Placement],
+        scope: "that partition",
+        lasts: "from its first unclean election",
+        releases: Releases::All,
+    }
     "old-address" {
         meaning: "A client finds no broker once all that it knows have new addresses. With ZooKeeper, followers \
             keep the old address of a leader that moves during a controller failover.",
-        effects: [Writes, Reads, Replication],
-        scope: "that client; or that leader's followers, and its clients if the ISR is too small",
+        effects: [Writes, Reads, Leadership, Replication],
+        scope: "that client, and the topic that it was to create; or that leader's followers, and its clients if the ISR is too small",
         lasts: "until the client reaches that broker; or until the next leader epoch",
         releases: Releases::All,
     }

@@ -1,5 +1,5 @@
 //! The causes in which a replica has the wrong log: `stray-log`, `new-disk-in-isr`, `reused-leader-epoch` and
-//! `fetch-of-deleted-topic`. Only clusters with ZooKeeper have them.
+//! `fetch-of-deleted-topic`. Only clusters with ZooKeeper have those, and all have `diverged-log`.
 
 use std::ops::Range;
 
@@ -107,6 +107,14 @@ impl Violation<'_> {
         // Oracles check an election before it is folded.
         let stored = fold.decided.map(|it| it.leader).filter(|leader| fold.new_disks_in_isr.contains(leader));
         Some(format!("broker {} stayed in the ISR while its disk was replaced", elected.or(stored)?))
+    }
+
+    /// Kafka's `ProducerAppendInfo.checkSequence` accepts any sequence number from an unknown producer, and
+    /// `SubscriptionState.maybeCompleteValidation` never moves a position below the end of the epoch that the leader returns.
+    pub(super) fn by_unclean_election(&self) -> Option<String> {
+        let fold = self.partition()?;
+        fold.unclean.filter(|election| *election <= self.draft.event)?;
+        Some(format!("{} has had an unclean election", fold.partition))
     }
 
     /// The epochs show no divergence, so the follower does not truncate, and it cannot append a batch that begins below

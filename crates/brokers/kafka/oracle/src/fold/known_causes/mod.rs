@@ -35,6 +35,7 @@ impl World {
             self.causes.routing.forget(event.node);
             self.partitions.iter_mut().for_each(|fold| fold.note_resignation(broker_id(event.node), event.id));
         }
+        self.causes.routing.note_creator(event);
         self.causes.assignments.observe(event);
     }
 
@@ -75,6 +76,7 @@ impl Violation<'_> {
             "new-disk-in-isr" => self.by_new_disk(),
             "fetch-of-deleted-topic" => self.by_fetch_of_deleted_topic(),
             "reused-leader-epoch" => self.by_reused_epoch(),
+            "diverged-log" => self.by_unclean_election(),
             "old-address" => self.by_old_address(),
             "late-update-metadata" => self.by_late_metadata(),
             "superseded-registration" => self.by_superseded_registration(),

@@ -1,8 +1,10 @@
 //! The causes that send requests to the wrong broker or address: `late-update-metadata` and `old-address`.
 
-use plan::TRANSACTIONS_TOPIC;
+use plan::{Effect, TRANSACTIONS_TOPIC};
 use sorted::{Map, Set};
-use trace::{Event, EventId, EventKind, FrameInfo, Name, Partition, Phase, TransactionState, broker_id};
+use trace::{
+    Event, EventId, EventKind, FaultTarget, FrameInfo, Name, NodeName, Partition, Phase, TransactionState, broker_id,
+};
 
 use super::Violation;
 use crate::fold::{PartitionFold, TransactionStatus, World};
@@ -17,6 +19,8 @@ pub(super) struct Routing {
     caches: Map<Name, MetadataCache>,
     /// The clients that still connect to a broker's former address long after settle began, each with that broker.
     old_addresses: Set<(Name, Name)>,
+    /// By topic, the operator that is to create it.
+    creators: Map<Name, Name>,
 }
 
 /// The parts of a broker's metadata that a late request may have overwritten.
@@ -40,6 +44,14 @@ impl MetadataCache {
 }
 
 impl Routing {
+    pub fn note_creator(&mut self, event: &Event) {
+        if let EventKind::FaultBegan { fault, kind, target: FaultTarget::Topic { name, .. } } = &event.kind
+            && kind.as_str() == "create-topic"
+        {
+            self.creators.insert(*name, NodeName::operator(fault.as_str()).name());
+        }
+    }
+
     /// Discards the state of a process that has ended.
     pub fn forget(&mut self, node: Name) {
         self.caches.remove(&node);
@@ -130,9 +142,15 @@ impl Violation<'_> {
     }
 
     pub(super) fn by_old_address(&self) -> Option<String> {
-        let mut addresses = self.world.causes.routing.old_addresses.iter();
-        if let Some((client, broker)) = addresses.find(|(client, _)| self.clients().any(|own| own == *client)) {
+        let routing = &self.world.causes.routing;
+        let missing = self.draft.partition.filter(|partition| self.world.partition(*partition).is_none());
+        let creator = missing.and_then(|partition| routing.creators.get(&partition.topic)).copied();
+        let is_needed = |client: Name| self.clients().chain(creator).any(|needed| needed == client);
+        if let Some((client, broker)) = routing.old_addresses.iter().find(|(client, _)| is_needed(*client)) {
             return Some(format!("{client} knows only the former address of {broker}"));
+        }
+        if self.effect == Effect::Leadership {
+            return None;
         }
         // With KRaft, a new address starts a new leader epoch.
         self.needed_partitions().filter(|_| !self.world.is_kraft).find_map(|fold| {

@@ -132,3 +132,14 @@ fn leader_with_a_new_disk_is_named_only_if_it_never_left_the_isr() {
     elected(&[1, 2]).allow("new-disk-in-isr").assert_passes();
     elected(&[1, 3]).allow("new-disk-in-isr").assert_violations(&["below-high-watermark/after-disk-replacement"]);
 }
+
+#[test]
+fn record_at_a_second_offset_is_named_only_after_an_unclean_election() {
+    let polled_twice = |elect: fn(&mut TestRun) -> &mut TestRun| {
+        let mut run = TestRun::new("duplicate");
+        elect(run.allow("diverged-log").sent(0).polled(0, 0)).polled(4, 0);
+        run
+    };
+    polled_twice(|run| run.elect_unclean(3)).assert_passes();
+    polled_twice(|run| run.elect(2, &[1, 2, 3])).assert_violations(&["polled"]);
+}
