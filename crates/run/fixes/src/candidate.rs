@@ -15,12 +15,14 @@ pub struct Candidate {
     pub settings: Vec<(String, String)>,
     /// The sentence that explains the harm if this change prevents it. `None` if the run has shown the cause already.
     pub cause: Option<String>,
+    /// The aspect of the guarantees that the change may weaken, since it is stronger than is usual.
+    pub relaxes: Option<&'static str>,
 }
 
 impl Candidate {
     /// A change that has no settings yet.
     pub fn of(section: &'static str, name: &str) -> Candidate {
-        Candidate { section, name: name.to_owned(), settings: Vec::new(), cause: None }
+        Candidate { section, name: name.to_owned(), settings: Vec::new(), cause: None, relaxes: None }
     }
 
     pub fn of_cluster() -> Candidate {

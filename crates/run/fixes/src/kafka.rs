@@ -12,6 +12,8 @@ use crate::wait::{shorter, with_defaults};
 
 pub const PROPOSER: Proposer = Proposer { for_violation, timeouts, other_settings };
 
+const MIN_ISR: &str = "min.insync.replicas";
+
 fn for_violation(plan: &Plan, violation: &ViolationRecord) -> Vec<Candidate> {
     let is = |signatures: &[&str]| is_one_of(violation, signatures);
     let is_affected = |topic: &str| place_of(violation).is_none_or(|place| place == topic);
@@ -52,7 +54,7 @@ fn with_safe_replicas(plan: &Plan, topic: &Topic, violation: &ViolationRecord) -
     let config = topic.effective_config(plan.machines());
     let has_part = |part: &str| violation.signature.split('/').any(|own| own == part);
     let change = || Candidate::of("topic", name);
-    let min_isr = ("min.insync.replicas", "2");
+    let min_isr = (MIN_ISR, "2");
     let mut candidates = Vec::new();
     if has_part("after-unclean-election") && config.boolean(CLEAN_ELECTIONS.0) {
         let cause =
@@ -156,7 +158,21 @@ fn timeouts(plan: &Plan, wait: &Wait) -> Vec<Candidate> {
 }
 
 fn other_settings(plan: &Plan, wait: &Wait) -> Vec<Candidate> {
-    clients(plan, wait).iter().flat_map(|(client, config)| with_defaults(plan, client, config)).collect()
+    let topic = plan.topics().iter().find(|topic| wait.is_write && topic.name == wait.place);
+    let mut candidates = Vec::from_iter(topic.and_then(|topic| with_spare_replica(plan, topic)));
+    candidates.extend(clients(plan, wait).iter().flat_map(|(client, config)| with_defaults(plan, client, config)));
+    candidates
+}
+
+/// Lowers a min ISR that needs every replica, where it is set. At least two replicas still have each acknowledged record.
+fn with_spare_replica(plan: &Plan, topic: &Topic) -> Option<Candidate> {
+    let needs_all = topic.effective_config(plan.machines()).integer(MIN_ISR) >= i64::from(topic.replication);
+    if !needs_all || topic.replication < 3 {
+        return None;
+    }
+    let is_own = topic.config.given().any(|(name, _)| name == MIN_ISR);
+    let owner = if is_own { Candidate::of("topic", &topic.name) } else { Candidate::of_cluster() };
+    Some(Candidate { relaxes: Some(MIN_ISR), ..owner.config((MIN_ISR, &(topic.replication - 1).to_string())) })
 }
 
 /// The consumers that wait, alone or as a group.

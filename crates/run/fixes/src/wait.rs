@@ -72,6 +72,8 @@ struct Improvement {
     wait: Option<Wait>,
     /// Whether the run had failed, and now passes.
     passes: bool,
+    /// The consequence of a guarantee that the changes relax.
+    risk: Option<&'static str>,
 }
 
 impl Improvement {
@@ -101,7 +103,8 @@ pub fn find_fix(
         Some(wait) => format!("{run} waits {} s", wait.seconds),
         None => format!("{run} has no such wait"),
     };
-    Ok(Some(describe_fix(baseline.plan, &best.changes, &result, source)))
+    let risk = best.risk.map(|risk| format!(", but {risk}")).unwrap_or_default();
+    Ok(Some(describe_fix(baseline.plan, &best.changes, &format!("{result}{risk}"), source)))
 }
 
 impl Baseline<'_> {
@@ -177,7 +180,7 @@ impl Baseline<'_> {
         candidates
     }
 
-    /// Runs the changes. `None` unless they shorten `wait` by a fifth, at no other cost.
+    /// Runs the changes. `None` unless they shorten `wait` by a fifth, and weaken no guarantee besides the one that they relax.
     fn measure(
         &self,
         experiments: &mut Experiments<'_>,
@@ -190,16 +193,22 @@ impl Baseline<'_> {
         let Some(report) = experiments.report(&changed, next)?.filter(|it| self.is_comparable(it)) else {
             return Ok(None);
         };
+        let mut weaker = self.report.outcome.guarantees.changes(&report.outcome.guarantees);
+        weaker.retain(|change| change.strength == Ordering::Less);
+        if !weaker.iter().all(|change| changes.iter().any(|it| it.relaxes == Some(change.aspect))) {
+            return Ok(None);
+        }
         let remaining = report.outcome.story.all_waits().filter(|other| self.wait.overlap(other) > 0);
         let improvement = Improvement {
             changes: changes.to_vec(),
             wait: remaining.max_by_key(|other| other.seconds).cloned(),
             passes: self.has_failed() && report.outcome.record.conclusion() == Conclusion::Pass,
+            risk: weaker.first().map(|change| change.risk),
         };
         Ok(Some(improvement).filter(|it| 5 * it.seconds() <= 4 * wait.seconds))
     }
 
-    /// Whether a changed run had the same incident, and has not traded the wait for another harm or a weaker guarantee.
+    /// Whether a changed run had the same incident, and has not traded the wait for another harm.
     fn is_comparable(&self, changed: &Report) -> bool {
         let (old, new) = (&self.report.outcome, &changed.outcome);
         // A setting also changes the elections during the warm-up, and a fault may then miss the role that it had hit.
@@ -209,7 +218,6 @@ impl Baseline<'_> {
         roles(old) == roles(new)
             && new.record.violations.iter().all(|violation| is_old(&violation.oracle))
             && (unacknowledged(new) == 0 || unacknowledged(old) > 0)
-            && old.guarantees.changes(&new.guarantees).iter().all(|change| change.strength != Ordering::Less)
     }
 }
 

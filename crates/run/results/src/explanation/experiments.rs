@@ -60,7 +60,7 @@ impl Explanation {
         let of_faults = faults.as_ref().map(|faults| self.describe_faults(faults, is_shown)).unwrap_or_default();
         let mut sentences = if is_shown { vec![own, of_faults] } else { vec![of_faults, own] };
         if has_no_fix {
-            sentences.push("No timeout or other setting that was tried shortens the wait.".to_owned());
+            sentences.push("No timeout or other setting that was tried shortens the wait safely.".to_owned());
         }
         sentences.retain(|sentence| !sentence.is_empty());
         self.cause = sentences.join(" ");
@@ -86,7 +86,7 @@ impl Explanation {
         match (needed.len(), *total) {
             (0, 0) if has_other_cause => String::new(),
             (0, 0) => "The run has no fault.".to_owned(),
-            (0, _) => format!("Without any fault, {share} still happens."),
+            (0, _) => format!("A run without any fault still has {share}."),
             (1, 1) => format!("The fault {names} triggers it."),
             (1, _) => format!("Of the {total} faults, {names} alone triggers {share}."),
             (count, _) if count == *total => format!("The {total} faults together trigger it: {names}."),
