@@ -227,3 +227,16 @@ fn a_fix_names_the_line_of_the_manifest() {
     let screen = assert_status(&folder, &format!("run {SCENARIO} --trace none"), 1);
     assert_contains(&screen, &["broker.session.timeout.ms = \"15s\" for the cluster (deploy/kafka.yaml:10)"]);
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_min_isr_that_needs_all_replicas_fails_a_pattern_once_and_its_fix_states_the_risk() {
+    let folder = project("from-min-isr");
+    folder.write(MANIFEST, STRIMZI.replace("min.insync.replicas: 2", "min.insync.replicas: 3"));
+    let screen = assert_status(&folder, &format!("run {SCENARIO} --trace none"), 1);
+    let signatures = Vec::from_iter(screen.lines().filter(|line| line.starts_with("signature: ")));
+    assert_eq!(signatures, ["signature: never/blocked(*) > 45s"]);
+    let words = Vec::from_iter(screen.split_whitespace()).join(" ");
+    let fix = "min.insync.replicas = 2 for the cluster (deploy/kafka.yaml:10). With that, the same seed passes, but";
+    assert_contains(&words, &[fix]);
+}

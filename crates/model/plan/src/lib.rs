@@ -49,7 +49,7 @@ pub use plan::origin::{FileLine, Origin, WrittenValue};
 pub use plan::system::System;
 pub use plan::terms::Terms;
 pub use plan::undisturbed::ARRIVAL;
-pub use plan::{Plan, SCHEMA, placeholders, root};
+pub use plan::{Plan, SCHEMA, patterns, placeholders, root};
 pub use settings::config::Config;
 pub use settings::kafka::library::ClientLibrary;
 pub use settings::value::Value;

@@ -14,6 +14,7 @@ pub(crate) mod grammar;
 pub(crate) mod learning;
 pub(crate) mod nodes;
 pub(crate) mod origin;
+pub mod patterns;
 pub mod placeholders;
 mod security;
 mod services;

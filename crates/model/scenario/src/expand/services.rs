@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 
 use indexmap::{IndexMap, IndexSet};
 use plan::limits;
+use plan::patterns::{is_pattern, matching};
 use plan::tables::producer::workload::KEYS;
 
 use super::{merge, rates};
-use crate::names::pattern::{is_pattern, matching};
 use crate::options::ImportedDeployment;
 use crate::read::cluster;
 use crate::syntax::document::{Item, Node, to_toml};

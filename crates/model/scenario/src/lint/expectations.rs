@@ -28,17 +28,20 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
         }
     }
     check_allowances(plan, warnings);
-    for (index, condition) in plan.expect.never.iter().enumerate() {
+    for (index, entry) in plan.expect.never.iter().enumerate() {
         let path = [format!("expect.never.{index}")];
-        let parts = condition.comparisons().into_iter();
+        let instances = plan.instances_of_never(entry);
+        let parts = instances.iter().flat_map(|it| it.condition.comparisons());
         parts
             .filter_map(|comparison| fixed_result_warning(dialect, comparison, &bounds))
             .for_each(|it| warnings.add(&path, it));
     }
     for (index, eventually) in plan.expect.eventually.iter().enumerate() {
         let path = [format!("expect.eventually.{index}")];
-        let parts = eventually.that.comparisons().into_iter().filter(|comparison| !bounds.needs_leader(comparison));
+        let instances = plan.instances_of_eventually(&eventually.that);
+        let parts = instances.iter().flat_map(|it| it.condition.comparisons());
         parts
+            .filter(|comparison| !bounds.needs_leader(comparison))
             .filter_map(|comparison| fixed_result_warning(dialect, comparison, &bounds))
             .for_each(|it| warnings.add(&path, it));
     }

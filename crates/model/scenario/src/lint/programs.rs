@@ -45,11 +45,14 @@ pub(crate) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
         }
     }
     let dialect = warnings.dialect;
-    let never = plan.expect.never.iter().enumerate().map(|(index, it)| (format!("expect.never.{index}"), it));
+    let never = plan.expect.never.iter().enumerate();
+    let never = never.map(|(index, it)| (format!("expect.never.{index}"), plan.instances_of_never(it)));
     let eventually = plan.expect.eventually.iter().enumerate();
-    for (path, condition) in never.chain(eventually.map(|(index, it)| (format!("expect.eventually.{index}"), &it.that)))
-    {
-        for problem in condition.comparisons().into_iter().filter_map(|it| dialect.uncounted_program(plan, it)) {
+    let eventually =
+        eventually.map(|(index, it)| (format!("expect.eventually.{index}"), plan.instances_of_eventually(&it.that)));
+    for (path, instances) in never.chain(eventually) {
+        let comparisons = instances.iter().flat_map(|it| it.condition.comparisons());
+        for problem in comparisons.filter_map(|it| dialect.uncounted_program(plan, it)) {
             warnings.add_unapplied(std::slice::from_ref(&path), problem);
         }
     }

@@ -1,7 +1,6 @@
 //! Collects the names that a scenario declares, and checks references against them.
 
 pub(crate) mod dialect;
-pub(crate) mod pattern;
 pub(crate) mod program_faults;
 mod queues;
 pub(crate) mod rules;

@@ -203,7 +203,6 @@ fn finish_draft(reader: &mut Reader, document: &Item) -> Option<Plan> {
     draft.undeclared = reader.names.undeclared.take().into_iter().collect();
     draft.derive_routes();
     draft.apply_definitions();
-    expect::patterns::expand(&reader.names, &mut draft);
     program::endpoints::check(&draft, &reader.mentions, &mut reader.report);
     caller::check::check(document, &draft, &mut reader.report);
     original::upgrades::check_targets(document, &draft, &mut reader.report);

@@ -1,5 +1,7 @@
 //! Producers, consumers and conditions that cover many topics or queues, and rates in bytes.
 
+use plan::patterns::Instance;
+
 use plan::{Payload, Plan, Size};
 
 use crate::support::{assert_round_trips, resolve, try_resolve};
@@ -69,12 +71,12 @@ fn a_condition_with_a_pattern_stands_for_one_on_each_topic_on_which_it_can_fail(
         "producer = [{ name = 'w', topic = 'o*', rate = '1/s' }]
          expect = { never = ['blocked(*) > 9s'], eventually = [{ that = 'isr(*/*) == 1', within = '9s' }] }",
     );
-    let expect = resolve(&text, &[]).expect;
-    assert_eq!(Vec::from_iter(expect.never.iter().map(ToString::to_string)), ["blocked(orders) > 9s"]);
-    assert_eq!(
-        Vec::from_iter(expect.eventually.iter().map(|it| it.that.to_string())),
-        ["isr(mail-1/*) == 1", "isr(orders/*) == 1"]
-    );
+    let plan = resolve(&text, &[]);
+    let texts = |instances: Vec<Instance>| Vec::from_iter(instances.iter().map(|it| it.condition.to_string()));
+    assert_eq!(texts(plan.instances_of_never(&plan.expect.never[0])), ["blocked(orders) > 9s"]);
+    let eventually = texts(plan.instances_of_eventually(&plan.expect.eventually[0].that));
+    assert_eq!(eventually, ["isr(orders/*) == 1", "isr(mail-1/*) == 1"]);
+    assert!(plan.to_toml().contains("blocked(*) > 9s"), "{}", plan.to_toml());
 }
 
 #[test]

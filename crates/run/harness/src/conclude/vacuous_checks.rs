@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use judge::Summary;
 use outcome::{CheckKind, CheckRecord};
+use plan::patterns::Instance;
 use plan::{Bound, Bounds, Condition, Fault, FaultKind, Plan, Terms};
 use steps::StepKind;
 use trace::Name;
@@ -184,8 +185,11 @@ fn without_oracles(plan: &Plan, Recording { results, components, .. }: &Recordin
 /// Finds the conditions that were met because `blocked` misses the outages of producers without acknowledgements.
 fn unnoticed_outages(plan: &Plan, cluster: &dyn Topology, recording: &Recording) -> Vec<Vacuity> {
     let writes = UnacknowledgedWrites { plan, recording };
-    let never = plan.expect.never.iter().filter(|it| it.holds(&writes) == Some(false));
-    let eventually = plan.expect.eventually.iter().map(|it| &it.that).filter(|it| it.holds(&writes) == Some(true));
+    let has_result =
+        |instances: Vec<Instance>, result| instances.iter().any(|it| it.condition.holds(&writes) == Some(result));
+    let never = plan.expect.never.iter().filter(|it| has_result(plan.instances_of_never(it), false));
+    let eventually = plan.expect.eventually.iter().map(|it| &it.that);
+    let eventually = eventually.filter(|it| has_result(plan.instances_of_eventually(it), true));
     let conditions = never
         .map(|it| (CheckKind::Never, "never", it))
         .chain(eventually.map(|it| (CheckKind::Eventually, "eventually", it)));
@@ -210,12 +214,20 @@ fn conditions(plan: &Plan, recording: &Recording) -> Vec<Vacuity> {
         is_open || of_topic.any(|partition| index.is_none_or(|index| partition.index == index as i32))
     };
     let bounds = Bounds { plan, is_written: &is_written };
-    let vacuity = |kind: CheckKind, condition: &Condition, bound: Bound| {
-        Vacuity::of(kind, condition, &format!("it cannot fail, since {bound}"))
+    let vacuity = |kind: CheckKind, entry: &Condition, instance: &Instance, bound: Bound| {
+        let place = instance.name.as_ref().map(|name| format!(" for {name}")).unwrap_or_default();
+        Vacuity::of(kind, entry, &format!("it cannot fail{place}, since {bound}"))
     };
-    let never = plan.expect.never.iter().filter_map(|it| Some(vacuity(CheckKind::Never, it, bounds.always_false(it)?)));
-    let eventually = plan.expect.eventually.iter().map(|it| &it.that);
-    let eventually = eventually.filter_map(|it| Some(vacuity(CheckKind::Eventually, it, bounds.always_true(it)?)));
+    let never = plan.expect.never.iter().filter_map(|entry| {
+        let of_instance =
+            |it: &Instance| Some(vacuity(CheckKind::Never, entry, it, bounds.always_false(&it.condition)?));
+        plan.instances_of_never(entry).iter().find_map(of_instance)
+    });
+    let eventually = plan.expect.eventually.iter().map(|it| &it.that).filter_map(|entry| {
+        let of_instance =
+            |it: &Instance| Some(vacuity(CheckKind::Eventually, entry, it, bounds.always_true(&it.condition)?));
+        plan.instances_of_eventually(entry).iter().find_map(of_instance)
+    });
     let unknown = recording.results.never_known.iter();
     let unknown = unknown.map(|it| {
         Vacuity::of(CheckKind::Never, it, "it cannot fail, since its subject never existed or had no known value")

@@ -1,9 +1,10 @@
 //! Evaluates a scenario's `never` and `eventually` conditions and the triggers of its notes.
 
 use judge::Finding;
+use plan::patterns::Instance;
 use plan::{Condition, Duration, Eventually, Plan, Trigger};
 use sorted::Set;
-use trace::{Event, EventId, EventKind, Impact, Phase};
+use trace::{Event, EventId, EventKind, Impact, Name, Phase};
 
 use super::obstacles;
 use super::traffic::{depends_on_traffic, time_until_true};
@@ -11,17 +12,25 @@ use super::view::View;
 
 /// Tracks the scenario's expectations and notes during a run.
 pub struct Expectations {
-    never: Vec<NeverCondition>,
+    never: Vec<NeverEntry>,
     eventually: Vec<EventuallyCondition>,
     notes: Vec<Option<NoteTrigger>>,
     settle: Option<u64>,
     chaos: Option<u64>,
 }
 
+/// An entry of `never`.
+struct NeverEntry {
+    written: Condition,
+    /// One for each name that the entry's pattern matches.
+    conditions: Vec<NeverCondition>,
+    /// Whether one of them has been true. The entry is reported only once.
+    missed: bool,
+}
+
 /// A condition that must never be true.
 struct NeverCondition {
-    /// The condition as written in the scenario.
-    written: Condition,
+    instance: Instance,
     /// The condition as evaluated; see [`Condition::for_any_partition`].
     condition: Condition,
     /// Whether the condition ever had a value.
@@ -29,13 +38,13 @@ struct NeverCondition {
     depends_on_traffic: bool,
     /// The time before which the condition cannot be true, and is not evaluated.
     false_until: u64,
-    /// Whether the condition has been true. It is reported only once.
-    missed: bool,
 }
 
 /// A condition that must become true.
 struct EventuallyCondition {
+    /// The entry that the condition belongs to.
     spec: Eventually,
+    instance: Instance,
     depends_on_traffic: bool,
     reached: bool,
     /// For a conjunction, each combination of its operands' values that occurred before the deadline.
@@ -52,14 +61,14 @@ struct NoteTrigger {
 
 impl Expectations {
     pub fn new(plan: &Plan) -> Expectations {
-        let never_condition = |condition: &Condition| NeverCondition {
-            written: condition.clone(),
-            condition: condition.for_any_partition(),
-            was_known: false,
-            depends_on_traffic: depends_on_traffic(condition),
-            false_until: 0,
+        let never_entry = |written: &Condition| NeverEntry {
+            written: written.clone(),
+            conditions: plan.instances_of_never(written).into_iter().map(NeverCondition::new).collect(),
             missed: false,
         };
+        let eventually = plan.expect.eventually.iter().flat_map(|spec| {
+            plan.instances_of_eventually(&spec.that).into_iter().map(|it| EventuallyCondition::new(spec, it))
+        });
         let note = |trigger: &Trigger| NoteTrigger {
             trigger: trigger.clone(),
             depends_on_traffic: match trigger {
@@ -69,8 +78,8 @@ impl Expectations {
             was_true: true,
         };
         Expectations {
-            never: plan.expect.never.iter().map(never_condition).collect(),
-            eventually: plan.expect.eventually.iter().map(EventuallyCondition::new).collect(),
+            never: plan.expect.never.iter().map(never_entry).collect(),
+            eventually: eventually.collect(),
             notes: plan.notes.iter().map(|it| Some(note(&it.trigger))).collect(),
             settle: None,
             chaos: None,
@@ -98,8 +107,8 @@ impl Expectations {
         if awaits_event {
             return 0;
         }
-        let open = self.never.iter().filter(|it| !it.missed && it.depends_on_traffic);
-        open.map(|it| it.false_until).min().unwrap_or(u64::MAX)
+        let open = self.never.iter().filter(|entry| !entry.missed).flat_map(|entry| &entry.conditions);
+        open.filter(|it| it.depends_on_traffic).map(|it| it.false_until).min().unwrap_or(u64::MAX)
     }
 
     /// Evaluates the conditions that `impact` affects, in the state after `cause`. Returns the indexes of the notes to
@@ -111,24 +120,11 @@ impl Expectations {
         impact: Impact,
         findings: &mut Vec<Finding>,
     ) -> Vec<u32> {
-        let open = self.never.iter_mut().filter(|it| !it.missed && view.now >= it.false_until);
-        for NeverCondition { written, condition, was_known, false_until, missed, .. } in
-            open.filter(|it| impact.affects(it.depends_on_traffic))
-        {
-            let time = time_until_true(written, view);
-            *false_until = view.now.saturating_add(time);
-            let holds = if time > 0 { Some(false) } else { condition.holds(view) };
-            *was_known |= holds.is_some();
-            if holds == Some(true) {
+        for NeverEntry { written, conditions, missed } in self.never.iter_mut().filter(|entry| !entry.missed) {
+            let mut due =
+                conditions.iter_mut().filter(|it| view.now >= it.false_until && impact.affects(it.depends_on_traffic));
+            if let Some(finding) = due.find_map(|it| it.evaluate(written, view, cause)) {
                 *missed = true;
-                let obstacle = obstacles::find_obstacle(condition, view);
-                let state = obstacle.as_ref().map_or(String::new(), |obstacle| format!(": {}", obstacle.words));
-                let summary = format!("{written} became true{state}");
-                // If time or traffic made the condition true, the preceding event is unrelated to it.
-                let obstacle = obstacle.map(|obstacle| obstacle.event);
-                let event = if obstacles::is_explained_by_event(condition) { cause } else { obstacle.unwrap_or(cause) };
-                let mut finding = Finding::new("never", format!("never/{written}"), summary, event, view.now);
-                finding.evidence.extend(obstacle.filter(|obstacle| ![event, EventId::ROOT].contains(obstacle)));
                 findings.push(finding);
             }
         }
@@ -162,23 +158,61 @@ impl Expectations {
 
     /// The `never` conditions that had no value at any time.
     pub fn never_known(&self) -> Vec<Condition> {
-        self.never.iter().filter(|it| !it.was_known).map(|it| it.written.clone()).collect()
+        let has_unknown = |entry: &&NeverEntry| !entry.missed && entry.conditions.iter().any(|it| !it.was_known);
+        self.never.iter().filter(has_unknown).map(|entry| entry.written.clone()).collect()
     }
 
-    /// Returns a finding for each `eventually` condition that stayed false and is not excused.
+    /// Returns a finding for each entry of `eventually` with a condition that stayed false and is not excused.
     pub fn finish(&self, last: EventId, at: u64, is_excused: impl Fn(&Condition) -> bool) -> Vec<Finding> {
         let missed = self.eventually.iter().filter(|it| !it.reached && !it.is_excused(&is_excused));
         let finding =
             |it: &EventuallyCondition| Finding { at, ..it.missed.clone().unwrap_or_else(|| it.finding("", last)) };
-        missed.map(finding).collect()
+        let mut findings: Vec<Finding> = missed.map(finding).collect();
+        findings.dedup_by(|later, first| later.signature == first.signature && later.participant != first.participant);
+        findings
+    }
+}
+
+impl NeverCondition {
+    fn new(instance: Instance) -> NeverCondition {
+        NeverCondition {
+            condition: instance.condition.for_any_partition(),
+            was_known: false,
+            depends_on_traffic: depends_on_traffic(&instance.condition),
+            false_until: 0,
+            instance,
+        }
+    }
+
+    /// Returns the violation of `entry` if the condition is true in the state after `cause`.
+    fn evaluate(&mut self, entry: &Condition, view: &View<'_>, cause: EventId) -> Option<Finding> {
+        let NeverCondition { instance, condition, .. } = self;
+        let time = time_until_true(&instance.condition, view);
+        self.false_until = view.now.saturating_add(time);
+        let holds = if time > 0 { Some(false) } else { condition.holds(view) };
+        self.was_known |= holds.is_some();
+        if holds != Some(true) {
+            return None;
+        }
+        let obstacle = obstacles::find_obstacle(condition, view);
+        let state = obstacle.as_ref().map_or(String::new(), |obstacle| format!(": {}", obstacle.words));
+        let summary = format!("{} became true{state}", instance.condition);
+        // If time or traffic made the condition true, the preceding event is unrelated to it.
+        let obstacle = obstacle.map(|obstacle| obstacle.event);
+        let event = if obstacles::is_explained_by_event(condition) { cause } else { obstacle.unwrap_or(cause) };
+        let mut finding = Finding::new("never", format!("never/{entry}"), summary, event, view.now);
+        finding.evidence.extend(obstacle.filter(|obstacle| ![event, EventId::ROOT].contains(obstacle)));
+        finding.participant = instance.name.as_deref().map(Name::new);
+        Some(finding)
     }
 }
 
 impl EventuallyCondition {
-    fn new(spec: &Eventually) -> EventuallyCondition {
+    fn new(spec: &Eventually, instance: Instance) -> EventuallyCondition {
         EventuallyCondition {
             spec: spec.clone(),
             depends_on_traffic: depends_on_traffic(&spec.that),
+            instance,
             reached: false,
             operand_values: Set::new(),
             missed: None,
@@ -190,7 +224,7 @@ impl EventuallyCondition {
         if self.reached || self.missed.is_some() {
             return;
         }
-        let that = &self.spec.that;
+        let that = &self.instance.condition;
         if view.now <= settle.saturating_add(self.spec.within.nanos()) {
             self.reached = impact.affects(self.depends_on_traffic) && that.holds(view) == Some(true);
             if let Condition::All(operands) = that
@@ -206,14 +240,16 @@ impl EventuallyCondition {
 
     /// Whether the condition is excused. The operands of a conjunction that are not must have been true together.
     fn is_excused(&self, is_excused: &impl Fn(&Condition) -> bool) -> bool {
-        let Condition::All(operands) = &self.spec.that else { return is_excused(&self.spec.that) };
+        let that = &self.instance.condition;
+        let Condition::All(operands) = that else { return is_excused(that) };
         let suffices = |values: &Vec<bool>| operands.iter().zip(values).all(|(it, holds)| *holds || is_excused(it));
         self.operand_values.iter().any(suffices)
     }
 
     fn finding(&self, state: &str, event: EventId) -> Finding {
         let Eventually { that, within } = &self.spec;
-        let summary = format!("{that} did not become true within {within} of healing{state}");
-        Finding::new("eventually", format!("eventually/{that}"), summary, event, 0)
+        let summary = format!("{} did not become true within {within} of healing{state}", self.instance.condition);
+        let participant = self.instance.name.as_deref().map(Name::new);
+        Finding { participant, ..Finding::new("eventually", format!("eventually/{that}"), summary, event, 0) }
     }
 }

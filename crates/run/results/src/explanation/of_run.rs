@@ -36,7 +36,11 @@ pub fn place_of(violation: &ViolationRecord) -> Option<&str> {
 
 /// The text that names the client, the topic or the queue of a violation: its condition, or else its place.
 pub fn subject_of(violation: &ViolationRecord) -> &str {
-    condition_of(violation).or(place_of(violation)).unwrap_or_default()
+    match condition_of(violation) {
+        // A condition with a pattern has the name for which it failed.
+        Some(condition) => violation.subject.as_deref().unwrap_or(condition),
+        None => place_of(violation).unwrap_or_default(),
+    }
 }
 
 /// The condition of `never` or `eventually`, as the scenario has it.

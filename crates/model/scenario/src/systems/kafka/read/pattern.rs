@@ -1,8 +1,7 @@
 //! Matches topics against a subscription pattern: `.*` matches any text, and everything else is literal.
 
+use plan::patterns::has_parts;
 use plan::tables::kafka::topic::is_internal;
-
-use crate::names::pattern::has_parts;
 
 /// Whether `topic` matches `pattern`. Internal topics never match (`exclude.internal.topics`).
 pub fn matches(pattern: &str, topic: &str) -> bool {
