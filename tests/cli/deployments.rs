@@ -120,6 +120,22 @@ fn a_service_gets_the_settings_of_each_application_that_uses_its_topic() {
 }
 
 #[test]
+fn a_client_file_with_only_a_setting_that_brokers_have_too_is_read_by_its_name_or_its_address() {
+    for (file, address, expected) in [
+        ("producer.properties", "", [10_000, 30_000]),
+        ("Mail-Consumer.properties", "", [30_000, 10_000]),
+        ("client.properties", "bootstrap.servers=kafka:9092\r\n", [10_000, 10_000]),
+        ("other.properties", "", [30_000, 30_000]),
+    ] {
+        let folder = project("from-shared-setting");
+        folder.write(&format!("deploy/{file}"), format!("{address}request.timeout.ms=10000\n"));
+        let (plan, _) = plan(&folder, &[]);
+        let configs = [&plan.producers[0].config, &plan.consumers[0].config];
+        assert_eq!(configs.map(|it| it.duration("request.timeout.ms").millis()), expected, "{file}");
+    }
+}
+
+#[test]
 fn a_file_or_a_value_that_cannot_be_read_is_an_error_at_its_line() {
     let folder = project("from-errors");
     for (old, new, error) in [

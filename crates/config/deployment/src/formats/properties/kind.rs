@@ -42,7 +42,10 @@ impl Kind {
         let zookeeper = count(&|it| is_among(&ZOOKEEPER_NAMES, it) || has(Scope::ZooKeeper, it));
         let topic = count(&|it| has(Scope::Topic, it) && !has(Scope::Broker, it));
         let only_server = server - count(&|it| has(Scope::Broker, it) && has(Scope::Topic, it) && !is_of_client(it));
-        let client = count(&|it| is_specific(it) && is_of_client(it) && !has(Scope::Broker, it));
+        // Brokers have some settings of clients too, such as `request.timeout.ms`.
+        let named = scopes_in_name(input);
+        let is_no_server = only_server == 0 && (named.is_some() || count(&|it| is_among(&CLIENT_NAMES, it)) > 0);
+        let client = count(&|it| is_specific(it) && is_of_client(it) && (is_no_server || !has(Scope::Broker, it)));
         // A file in a folder that has only an address is that of a command-line tool.
         let address = count(&|it| is_among(&CLIENT_NAMES, it) && (client > 0 || !input.is_from_folder));
 
@@ -57,10 +60,20 @@ impl Kind {
                 Kind::Client(match (only(Scope::Producer, Scope::Consumer), only(Scope::Consumer, Scope::Producer)) {
                     (true, false) => &[Scope::Producer],
                     (false, true) => &[Scope::Consumer],
-                    _ => &[Scope::Producer, Scope::Consumer],
+                    _ => named.unwrap_or(&[Scope::Producer, Scope::Consumer]),
                 })
             }
         })
+    }
+}
+
+/// The kind of client that a file such as `producer.properties` is named after.
+fn scopes_in_name(input: &Input) -> Option<&'static [Scope]> {
+    let name = super::stem(input).to_ascii_lowercase();
+    match (name.contains("producer"), name.contains("consumer")) {
+        (true, false) => Some(&[Scope::Producer]),
+        (false, true) => Some(&[Scope::Consumer]),
+        _ => None,
     }
 }
 
