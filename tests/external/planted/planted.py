@@ -112,20 +112,36 @@ def check(program: str, planted_program: str, run: Run) -> str | None:
     return f"none of {SEEDS} seeds reports {sorted(missing)}"
 
 
+def select_runs(beginnings: list[str], *, with_bugs: bool) -> list[Run]:
+    """Returns the rows with a signature that has one of these beginnings, or all rows if there is none."""
+    tables = tomllib.loads((HERE / "runs.toml").read_text())
+    runs = [run for table in tables.values() for run in table["runs"] if with_bugs or "bugs" not in run]
+    if not beginnings:
+        return runs
+    for beginning in beginnings:
+        if not any(signature.startswith(beginning) for run in runs for signature in run["fires"]):
+            sys.exit(f"error: no selected row of runs.toml has a signature that begins with `{beginning}`")
+    return [run for run in runs if any(signature.startswith(tuple(beginnings)) for signature in run["fires"])]
+
+
+def check_all(program: str, planted_program: str, runs: list[Run]) -> None:
+    with ThreadPoolExecutor(int(os.environ.get("JOBS", os.process_cpu_count() or 1))) as pool:
+        problems = pool.map(lambda run: check(program, planted_program, run), runs)
+        failed = [f"{run}: {problem}" for run, problem in zip(runs, problems, strict=True) if problem]
+    print(*failed, f"{len(runs) - len(failed)} of {len(runs)} runs report their signatures", sep="\n")
+    sys.exit(bool(failed))
+
+
 def main() -> None:
     match sys.argv[1:]:
         case ["plant", tree]:
             plant(Path(tree))
-        case ["check", program, planted_program, every]:
-            tables = tomllib.loads((HERE / "runs.toml").read_text())
-            runs = [run for table in tables.values() for run in table["runs"]][:: int(every)]
-            with ThreadPoolExecutor(int(os.environ.get("JOBS", os.process_cpu_count() or 1))) as pool:
-                problems = pool.map(lambda run: check(program, planted_program, run), runs)
-                failed = [f"{run}: {problem}" for run, problem in zip(runs, problems, strict=True) if problem]
-            print(*failed, f"{len(runs) - len(failed)} of {len(runs)} runs report their signatures", sep="\n")
-            sys.exit(bool(failed))
+        case ["check", program, planted_program, *beginnings]:
+            check_all(program, planted_program, select_runs(beginnings, with_bugs=True))
+        case ["check-without-bugs", program, *beginnings]:
+            check_all(program, program, select_runs(beginnings, with_bugs=False))
         case _:
-            sys.exit("usage: planted.py plant TREE | check PROGRAM PLANTED_PROGRAM EVERY")
+            sys.exit("usage: planted.py plant TREE | check PROGRAM PLANTED_PROGRAM [SIGNATURE]... | check-without-bugs PROGRAM [SIGNATURE]...")
 
 
 if __name__ == "__main__":
