@@ -20,8 +20,9 @@ pub(super) struct Connections {
 impl Connections {
     pub fn observe(&mut self, event: &Event, plan: &Plan) {
         let is_service = || {
-            let names = plan.producers.iter().map(|it| &it.name).chain(plan.consumers.iter().map(|it| &it.name));
-            names.into_iter().any(|name| name == NodeName::of(event.node).group())
+            let mut names = plan.producers.iter().map(|it| &it.name).chain(plan.consumers.iter().map(|it| &it.name));
+            let service = NodeName::of(event.node).group();
+            self.failures.contains_key(&event.node) || names.any(|name| name == service)
         };
         match event.kind {
             EventKind::ConnectFailed { peer, .. } if broker_id(peer).is_some() && is_service() => {

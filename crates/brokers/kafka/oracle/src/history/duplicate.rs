@@ -22,7 +22,7 @@
 
 use judge::{Findings, Traffic, ViolationDraft};
 use sorted::Set;
-use trace::{Event, EventKind, Name, Partition};
+use trace::{Event, EventKind, Name, Partition, Phase};
 
 use super::first_polls::FirstPolls;
 use crate::final_read::ReadRecord;
@@ -156,6 +156,11 @@ impl Oracle for Duplicate {
         let EventKind::RecordPolled { partition, producer, .. } = &ctx.event.kind else { return };
         if !ctx.records.guarantees(*producer).unique {
             return;
+        }
+        // The first polls of finished records are forgotten, and `finish` compares the records of the final read with each other.
+        let is_finished = |(_, _, sequence)| ctx.records.is_finished(*producer, sequence);
+        if ctx.world.phase == Some(Phase::Verify) && ctx.range.records().all(is_finished) {
+            return findings.count_checks(ctx.range.count());
         }
         let key = (*producer, *partition);
         if !ctx.world.has_deleted_topics() && self.first_polls.entry(key).or_default().try_add_range(ctx.range) {

@@ -102,7 +102,8 @@ impl TimedHealth {
             EventKind::FaultEnded { fault } => self.on_healed(fault, now, timeouts),
             _ => return,
         }
-        self.update(now, timeouts);
+        let is_fault = matches!(event.kind, EventKind::FaultBegan { .. } | EventKind::FaultEnded { .. });
+        self.update(|other| is_fault || other == node, now, timeouts);
     }
 
     fn on_started(&mut self, node: Name, now: u64, timeouts: &RecoveryTimeouts) {
@@ -132,14 +133,15 @@ impl TimedHealth {
         }
     }
 
-    fn update(&mut self, now: u64, timeouts: &RecoveryTimeouts) {
-        for (node, process) in self.processes.iter_mut() {
+    /// Updates the nodes that an event may have affected, and their links.
+    fn update(&mut self, is_affected: impl Fn(Name) -> bool, now: u64, timeouts: &RecoveryTimeouts) {
+        for (node, process) in self.processes.iter_mut().filter(|(node, _)| is_affected(**node)) {
             let status = self.health.node(*node);
             if std::mem::replace(&mut process.status, status) != status {
                 process.since = if status == NodeStatus::Working { now.max(process.lingers_until) } else { now };
             }
         }
-        for (&(a, b), link) in self.links.iter_mut() {
+        for (&(a, b), link) in self.links.iter_mut().filter(|((a, b), _)| is_affected(*a) || is_affected(*b)) {
             let status = self.health.link(a, b);
             if link.status == LinkStatus::Working && status != LinkStatus::Working && link.since <= now {
                 link.first_loss = now;
