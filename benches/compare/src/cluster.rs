@@ -53,7 +53,8 @@ settle = "6s"
     let folder = tempfile::tempdir().expect("a temporary folder");
     let (scenario, out) = (folder.path().join("compared.toml"), folder.path().join("run"));
     fs::write(&scenario, text).expect("the folder is writable");
-    let program = env::var("ODRADEK").unwrap_or(concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/release/odradek").into());
+    let program =
+        env::var("ODRADEK").unwrap_or(concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/release/odradek").into());
     let mut command = Command::new(&program);
     command.arg("run").arg(scenario).args(["--trace", "none", "--out"]).arg(&out).stdout(Stdio::null());
     let status = command.status().unwrap_or_else(|error| panic!("cannot run {program}: {error}"));

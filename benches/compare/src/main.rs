@@ -1,13 +1,15 @@
 //! Compares the CPU time per record of an Odradek cluster, madsim-rdkafka's broker, and bare madsim messages.
 //!
 //! Eight producers each send 5,000 records of 100 bytes per second, in batches of 1, 10, 100 and 1,000, and one
-//! consumer reads them all. The runs alternate, so that other load on the machine affects all of them equally. Usage:
+//! consumer reads them all. The runs alternate, so that other load on the machine affects all of them equally. Each is a
+//! process of its own, so that none reuses the memory of an earlier one. Usage:
 //! `cargo run --release [ROUNDS [BATCH]...]`, after `cargo build --release` in the repository's root.
 
 mod cluster;
 mod messages;
 mod single;
 
+use std::process::Command;
 use std::time::Duration;
 
 use nix::sys::resource::{UsageWho, getrusage};
@@ -45,11 +47,14 @@ fn cpu_time() -> Duration {
     Duration::from_micros(microseconds.iter().sum())
 }
 
-/// Returns records per second of CPU time.
-fn measure(run: fn(u64) -> u64, batch: u64) -> f64 {
+/// Runs a subject in a new process, and returns its records per second of CPU time.
+fn measure(name: &str, batch: u64) -> f64 {
+    let program = std::env::current_exe().expect("the program has a path");
     let before = cpu_time();
-    let records = run(batch);
-    records as f64 / (cpu_time() - before).as_secs_f64()
+    let output = Command::new(program).args([name, &batch.to_string()]).output().expect("the program starts");
+    assert!(output.status.success(), "{name}: {}", String::from_utf8_lossy(&output.stderr));
+    let records: f64 = String::from_utf8_lossy(&output.stdout).trim().parse().expect("a subject prints its count");
+    records / (cpu_time() - before).as_secs_f64()
 }
 
 fn median(samples: &mut [f64]) -> f64 {
@@ -58,7 +63,12 @@ fn median(samples: &mut [f64]) -> f64 {
 }
 
 fn main() {
-    let mut numbers = std::env::args().skip(1).map(|argument| argument.parse::<u64>().expect("a number"));
+    let mut arguments = std::env::args().skip(1).peekable();
+    let subject = SUBJECTS.iter().find(|(name, _)| arguments.next_if_eq(name).is_some());
+    let mut numbers = arguments.map(|argument| argument.parse::<u64>().expect("a number"));
+    if let Some((_, run)) = subject {
+        return println!("{}", run(numbers.next().expect("a batch size")));
+    }
     let rounds = numbers.next().unwrap_or(5);
     let batches: Vec<u64> = if numbers.len() == 0 { BATCHES.into() } else { numbers.collect() };
     println!("Records per core-second, median of {rounds} (least to most); the ratio is to madsim-rdkafka.\n");
@@ -67,8 +77,8 @@ fn main() {
     for batch in batches {
         let mut samples = SUBJECTS.map(|_| Vec::new());
         for _ in 0..rounds {
-            for ((_, run), samples) in SUBJECTS.iter().zip(&mut samples) {
-                samples.push(measure(*run, batch));
+            for ((name, _), samples) in SUBJECTS.iter().zip(&mut samples) {
+                samples.push(measure(name, batch));
             }
         }
         let medians = samples.each_mut().map(|samples| median(samples));
