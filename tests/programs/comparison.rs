@@ -50,6 +50,15 @@ fn a_value_that_only_a_redelivery_changes_differs_from_the_reference_unless_it_i
 }
 
 #[test]
+fn a_reference_without_except_words_keeps_the_words_of_its_release_and_lists_them() {
+    let broken = service(NO_FEE_AT_REDELIVERY).replace(r#"\"fee\""#, r#"\"duration\""#);
+    let scenario = |keys: &str| format!("{SCENARIO}reference = {{ inputs = 3, {keys} }}\n{KILL}");
+    run("reference-former", &broken, &scenario("except = []"))
+        .assert_ends(0, &["has no `except_words`", "duration, latency"]);
+    run("reference-words", &broken, &scenario("except_words = []")).assert_ends(1, &["has `0` in `duration`"]);
+}
+
+#[test]
 fn a_repeat_is_no_duplicate_only_if_it_keeps_the_idempotency_key_of_its_route() {
     let once = SCENARIO.replace(r#"by = "id""#, r#"by = "id", times = "exactly-once""#)
         + &KILL.replace("before = '", "after = '");
@@ -132,6 +141,23 @@ fn a_table_prints_the_finding_for_odd_inputs_once_and_stores_its_input_with_the_
     let verdict = std::fs::read(script.path("service/runs/crash-points/s/1-odd-inputs/verdict.json")).unwrap();
     let verdict: serde_json::Value = serde_json::from_slice(&verdict).unwrap();
     assert_eq!(verdict["odd_inputs"]["inputs"][0]["name"], "shop-0:4");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_check_without_faults_is_selected_repeated_and_accepted_without_any_crash_point() {
+    let crashes = service("[[ -n $id || -n $FIXED ]] || exit 1");
+    let script = Script::new("odd-alone", &crashes, &format!("{SCENARIO}odd_inputs = true\n"));
+    let sweep =
+        |more: &[&str]| script.run_with(&[&["sweep", "s.toml", "--crash-points", "--jobs", "1"], more].concat());
+    sweep(&["--check", "many-inputs"]).assert_ends(1, &["INCOMPLETE", "needs `max_growth`"]);
+    sweep(&["--check", "odd-inputs"]).assert_ends(1, &["1 new finding", "(shop-0:4)"]);
+    sweep(&["--failed", "--set", "service.app.env.FIXED='yes'"])
+        .assert_ends(0, &["PASS: the flows hold with odd inputs, 1 fixed"]);
+    sweep(&["--check", "odd-inputs"]).assert_ends(1, &["1 new finding"]);
+    script.run_with(&["accept", "--all", "--reason", "Only our producers write here"]).assert_ends(0, &["accepted"]);
+    assert!(!script.path("service/runs/accept").exists());
+    sweep(&["--check", "odd-inputs"]).assert_ends(0, &["no new finding"]);
 }
 
 #[test]

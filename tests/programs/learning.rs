@@ -22,6 +22,7 @@ stub = [{ name = "payments", routes = [{ path = "/charges/*" }, { status = 422, 
 service = [{ name = "app", command = ["bash", "app.sh", "client-individual"], dir = ".." }]
 "#;
 const MESSAGE: [&str; 2] = ["--message", r#"orders={"id": "o-1"}"#];
+const KILL: &str = "fault=[{ kind = 'kill-client', node = 'app', down = '1s', step = { service = 'app', before = 'POST /charges/* to payments' } }]";
 
 fn project(name: &str, service: &str, scenario: &str) -> Script {
     let script = Script::new(&format!("learn-{name}"), service, scenario);
@@ -42,12 +43,11 @@ fn with_the_learned_flow_only_the_service_that_acknowledges_first_fails_and_the_
     let text = fs::read_to_string(script.path("service/scenarios/s.toml")).unwrap();
     assert!(text.contains(r#"{ warmup = "11s", chaos = "2s", settle = "12s" }  # too short"#), "{text}");
 
-    let kill = "fault=[{ kind = 'kill-client', node = 'app', down = '1s', step = { service = 'app', before = 'POST /charges/* to payments' } }]";
-    odradek(&script, "run scenarios/s.toml --set", &[kill]).assert_ends(0, &["PASS"]);
+    odradek(&script, "run scenarios/s.toml --set", &[KILL]).assert_ends(0, &["PASS"]);
     odradek(
         &script,
         "run scenarios/s.toml --out failed --set service.app.command=['bash','app.sh','auto'] --set",
-        &[kill],
+        &[KILL],
     )
     .assert_ends(1, &["has no output"]);
     odradek(&script, "report failed", &[]).assert_ends(0, &[]);
@@ -169,4 +169,111 @@ expect.flows = [{ from = "orders", to = "invoices", by = "id" }]
 "#;
     let phrases = ["cannot create __consumer_offsets", "offsets.topic.replication.factor=3, brokers: 1"];
     Script::new("one-broker", "", scenario).run().assert_ends(1, &phrases);
+}
+
+/// The service with a body in its requests, which `hook` must set.
+fn with_body(hook: &str) -> String {
+    let request = r"printf 'POST /charges/%s HTTP/1.1\r\nConnection: close\r\n\r\n' $BASH_REMATCH";
+    let with_body =
+        r"printf 'POST /charges/%s HTTP/1.1\r\nContent-Length: %s\r\nConnection: close\r\n\r\n%s' $id ${#body} $body";
+    SERVICE.replace(request, &format!("id=$BASH_REMATCH; {hook}\n  {with_body}"))
+}
+
+fn learned_text(script: &Script) -> String {
+    fs::read_to_string(script.path("service/scenarios/s.toml")).unwrap()
+}
+
+#[test]
+#[ignore = "slow"]
+fn values_that_harmless_changes_alter_are_excepted_and_one_that_a_restart_alters_is_not() {
+    let hook = r#"[[ $frame == *redelivered:true* ]] && again=true || again=false
+      body="{\"again\":$again,\"dice\":$((SRANDOM % 6)),\"minutes\":$minutes}""#;
+    let service =
+        format!("[[ -e started && -n $FORGETS ]] && minutes=0 || minutes=30; : >started\n{}", with_body(hook));
+    let script = project("harmless", &service, SCENARIO);
+    odradek(&script, "new s --learn", &MESSAGE).assert_ends(0, &["-> request to payments"]);
+    let learned: toml::Table = learned_text(&script).parse().unwrap();
+    let except = learned["expect"]["reference"]["except"].to_string();
+    assert_eq!(except, r#"["request to payments: again", "request to payments: dice"]"#);
+    odradek(&script, "run scenarios/s.toml --set", &[KILL]).assert_ends(0, &["PASS"]);
+    odradek(&script, "run scenarios/s.toml --set service.app.env.FORGETS='yes' --set", &[KILL])
+        .assert_ends(1, &["minutes"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_history_of_a_dump_must_end_as_without_faults() {
+    let hook = r#"[[ $frame == *paid* ]] && : >$STORE/$id
+      [[ -e $STORE/$id ]] && body='{"refund":true}' || body='{"refund":false}'
+      [[ $frame != *cancelled* ]] ||"#;
+    let service = format!("STORE=states${{FORGETS:+$SRANDOM}}; mkdir -p $STORE\n{}", with_body(hook));
+    let script = project("dump", &service, SCENARIO);
+    let event = |(order, kind)| format!("{order}\t{{\"order_id\": \"{order}\", \"type\": \"{kind}\"}}\n");
+    let events = [("o-1", "paid"), ("o-2", "created"), ("o-2", "cancelled"), ("o-1", "cancelled")];
+    fs::write(script.path("service/dump.txt"), events.map(event).concat()).unwrap();
+    odradek(&script, "new s --learn --message orders=@dump.txt", &[]).assert_ends(0, &["2 kinds of input"]);
+    let kills = "fault=[{ kind = 'kill-client', node = 'app', down = '1s', step = { service = 'app', before = 'POST /charges/* to payments' } },
+        { kind = 'kill-client', node = 'app', down = '1s', step = { service = 'app', before = 'POST /charges/* to payments', nth = 3 } }]";
+    odradek(&script, "run scenarios/s.toml --set phases.chaos=10s --set", &[kills]).assert_ends(0, &["PASS"]);
+    odradek(&script, "run scenarios/s.toml --set phases.chaos=10s --set service.app.env.FORGETS='yes' --set", &[kills])
+        .assert_ends(1, &["has `false` in `refund` instead of `true`"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_messages_that_a_service_sends_to_its_own_input_are_reported_and_not_judged() {
+    let send = r"|| continue; printf 'SEND\ndestination:/queue/orders\n\ntick\0' >&3";
+    let service = SERVICE.replace("|| continue", send);
+    let script = project("traffic", &service, &SCENARIO.replace("client-individual", "auto"));
+    odradek(&script, "new s --learn", &MESSAGE).assert_ends(0, &["queue orders has other traffic too"]);
+    assert!(learned_text(&script).contains(r#"sent_by = ["input"]"#));
+    odradek(&script, "run scenarios/s.toml --verbose", &[]).assert_ends(0, &["excluded by `sent_by`"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_subscription_without_a_message_is_listed_and_otherwise_makes_the_table_incomplete() {
+    let service =
+        SERVICE.replace("\nwhile", "\nprintf 'SUBSCRIBE\\nid:2\\ndestination:/queue/ActiveMQ.DLQ\\n\\n\\0' >&3\nwhile");
+    let script = project("unreached", &service, SCENARIO);
+    let gap = "queue ActiveMQ.DLQ: its subscriber got no message";
+    odradek(&script, "new s --learn", &MESSAGE).assert_ends(0, &[gap, "--message 'ActiveMQ.DLQ={...}'"]);
+    let table = "sweep scenarios/s.toml --crash-points --jobs 1 --failure kill-after --step POST";
+    odradek(&script, table, &[]).assert_ends(0, &[gap]);
+    odradek(&script, table, &["--set", "expect.unreached=[]"])
+        .assert_ends(1, &["INCOMPLETE: no input reached queue ActiveMQ.DLQ"]);
+}
+
+#[test]
+fn a_failure_of_learning_quotes_the_error_of_the_service_and_names_a_stored_run() {
+    let script =
+        project("quoted", &SERVICE.replace("|| continue", "&& echo 'Error: no such table'; continue"), SCENARIO);
+    let folder = "runs/learn/s/1-following-the-inputs";
+    odradek(&script, "new s --learn", &MESSAGE).assert_ends(2, &["app-0 | Error: no such table", folder]);
+    odradek(&script, &format!("show {folder} --output"), &[]).assert_ends(0, &["no such table"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn learning_that_ends_after_it_has_followed_an_input_keeps_the_scenario_and_can_continue() {
+    let script = Script::new("learn-continued", SERVICE, SCENARIO);
+    let in_the_way = script.path("service/runs/learn/s/1-changing-the-random-numbers");
+    fs::create_dir_all(&in_the_way).unwrap();
+    fs::write(in_the_way.join("notes.txt"), "").unwrap();
+    let more = [&MESSAGE[..], &["--command", "bash app.sh client-individual"]].concat();
+    odradek(&script, "new s --system activemq --stub http://payments --learn", &more).assert_ends(2, &["To continue"]);
+    fs::remove_dir_all(in_the_way).unwrap();
+    odradek(&script, "new scenarios/s.toml --learn", &[]).assert_ends(0, &["queue orders -> request to payments"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn several_commands_are_several_services_and_a_queue_may_have_a_colon_in_its_name() {
+    let script = Script::new("learn-commands", &SERVICE.replace("orders", "shop@orders"), SCENARIO);
+    let line = "new s --system activemq --stub http://payments --learn --message";
+    let more =
+        [r#"shop@orders={"id": "o-1"}"#, "--command", "sleep 9999", "--command", "bash app.sh client-individual"];
+    odradek(&script, line, &more).assert_ends(0, &["queue shop@orders -> request to payments"]);
+    odradek(&script, "new t --system rabbitmq --command true --reads shop:orders --writes done", &[])
+        .assert_ends(0, &[]);
 }

@@ -29,6 +29,7 @@ impl Encoders for AllEncoders {
         let numbers = (0..20).map(|exponent| 10_u64.pow(exponent)).take_while(|n| *n < last).chain([last]);
         let examples = (0..input.samples.len().max(1)).map(|sample| (0, 0, sample));
         let examples = examples.chain((1..last_key.min(EXAMPLE_KEYS)).map(|k| (0, k, 0)));
+        let examples = examples.chain((0..input.history_messages()).map(|n| (n, 0, 0)));
         for (n, k, sample) in examples.chain(numbers.map(|n| (n, last_key, 0))) {
             let record = generator.record_with(n, k, sample, EXAMPLE_TIME);
             let record = record.map_err(|error| invalid(error, input.samples.get(sample).map(|_| sample)))?;
@@ -55,6 +56,8 @@ fn invalid(error: EncodeError, sample: Option<usize>) -> InvalidRecord {
     match error.part {
         Part::Key => InvalidRecord { keys: &["key", "key_format"], field: Vec::new(), sample: None, message },
         Part::Schema => InvalidRecord { keys: &["schema"], field: Vec::new(), sample: None, message },
-        Part::Value => InvalidRecord { keys: &["samples", "fields", "template"], field: error.path, sample, message },
+        Part::Value => {
+            InvalidRecord { keys: &["samples", "fields", "template", "histories"], field: error.path, sample, message }
+        }
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use indexmap::IndexMap;
-use plan::input::{Field, Format, Input, Placeholders};
+use plan::input::{Field, Format, HistoryPosition, Input, Placeholders};
 use plan::{Payload, Plan, Producer, Renderer};
 use prost_reflect::MessageDescriptor;
 use serde_json::Value;
@@ -90,18 +90,31 @@ impl Generator {
     pub fn record_with(&mut self, n: u64, k: u32, sample: usize, epoch_millis: u64) -> Result<Record, EncodeError> {
         let (producer, input) = (&self.producer, &self.input);
         let client = format!("{}-{}", producer.name, self.instance);
-        let values = Placeholders::new(self.seed, &client, n, epoch_millis).with_key(k, &producer.key);
+        let (position, message) = input.history_message(n).unzip();
+        let number = position.map_or(n, |position| position.thing);
+        // The messages of one thing share their key.
+        let k = if position.is_some() { self.renderer.key_number(number) } else { k };
+        let key = message.and_then(|message| message.key.as_ref()).unwrap_or(&producer.key);
+        let values = Placeholders::new(self.seed, &client, number, epoch_millis).with_key(k, key);
         let fields = input.fields.as_ref().map(|fields| fields.to_json(&values));
         let text = match (input.samples.get(sample), fields, &producer.payload) {
+            _ if let Some(message) = message => values.fill(&message.value),
             (Some(sample), Some(fields), _) => merge_texts(sample, &fields)?,
             (Some(sample), None, _) => sample.clone(),
             (None, Some(fields), _) => fields,
             (None, None, Payload::Template(template)) => values.fill(template),
             (None, None, _) => String::from_utf8_lossy(self.renderer.render(n).1).into_owned(),
         };
-        let fill = |templates: &BTreeMap<String, String>| {
+        let fill = |templates: &BTreeMap<String, String>| -> BTreeMap<String, String> {
             templates.iter().map(|(name, template)| (name.clone(), values.fill(template))).collect()
         };
+        let mut headers = fill(&input.headers);
+        let mut properties = fill(&input.properties);
+        if let Some((position, message)) = position.zip(message) {
+            headers.extend(fill(&message.headers));
+            headers.insert(HistoryPosition::HEADER.to_owned(), position.to_string());
+            properties.extend(fill(&message.properties));
+        }
         Ok(Record {
             key: encode(input.key_format, values.fill("{key}"), Part::Key)?,
             value: match &self.schema {
@@ -109,8 +122,8 @@ impl Generator {
                 Some((id, encoder)) => [&[MAGIC_BYTE][..], &id.to_be_bytes(), &encoder.encode(&text)?].concat(),
                 None => encode(input.format, text, Part::Value)?,
             },
-            headers: fill(&input.headers),
-            properties: fill(&input.properties),
+            headers,
+            properties,
         })
     }
 }

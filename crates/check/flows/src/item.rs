@@ -223,6 +223,8 @@ pub struct End {
     pub initial: Vec<Item>,
     /// Whether the odd inputs of `phases.odd_inputs` have been removed from the items.
     pub lacks_odd_inputs: bool,
+    /// The inputs that `sent_by` has removed from the items.
+    pub other_traffic: Vec<Item>,
 }
 
 impl End {
@@ -247,6 +249,7 @@ impl Default for End {
             refused: Vec::new(),
             initial: Vec::new(),
             lacks_odd_inputs: false,
+            other_traffic: Vec::new(),
         }
     }
 }

@@ -9,7 +9,7 @@
 //! 5. `describe` words the result.
 //!
 //! `verdict` calls them in this order. `ids` reads ids from items, and `evidence` finds the steps of programs that have one.
-//! `reference` compares all other values with those of an undisturbed run.
+//! `reference` compares all other values with those of an undisturbed run, and `unreached` lists the places that a run has left unused.
 
 mod cause;
 mod collect;
@@ -24,11 +24,13 @@ mod matching;
 pub mod reference;
 #[cfg(test)]
 mod tests;
+mod unreached;
 mod verdict;
 
 pub use self::collect::{FinishedRun, Side, ends, odd_input_steps, workers};
 pub use self::fate::{Passage, Timeline};
 pub use self::history::{Contents, Fact, History, PartitionContents, Publish, StoredRecord, fact_of, record_hash};
-pub use self::ids::IdReader;
+pub use self::ids::{IdReader, IdSearch};
 pub use self::item::{End, Envelope, Headers, Item, Location, Message, MessageState, Progress, Stamp};
+pub use self::unreached::{Unreached, UnreachedKind, unreached};
 pub use self::verdict::{ComparedRuns, FlowResult, check, is_unfinished, report};

@@ -1,6 +1,9 @@
-//! Changes the commands of the services in a scenario's text.
+//! Adds services, and changes their commands, in a scenario's text.
+
+use plan::write::{string_array, text};
 
 use crate::document::Document;
+use crate::layout::bare;
 
 /// The variables from which a JVM takes further options. A JVM refuses two collectors, and these may name one.
 const OPTION_VARIABLES: [&str; 3] = ["JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"];
@@ -24,6 +27,27 @@ pub fn add_runtime_options(
             let command = toml_edit::Value::from_iter(command);
             *item = command.decorated(" ", "    # the runtime's options only save CPU time").into();
         }
+    }
+    Ok(document.text())
+}
+
+/// Adds a copy of the scenario's only `[[service]]` for each further command, named `NAME_2` and so on. No service keeps a `port`, since
+/// learning sees which one listens.
+///
+/// # Errors
+/// If the text is no TOML.
+pub fn add_services(scenario: &str, commands: &[Vec<String>]) -> Result<String, String> {
+    let mut document = Document::parse(scenario)?;
+    let first = document.programs().into_iter().next().expect("the scenario has a service");
+    first.remove("port");
+    let name = first.get("name").and_then(|it| it.as_str()).unwrap_or_default().to_owned();
+    let shared =
+        ["dir", "env"].into_iter().filter_map(|key| Some(format!("{key} = {}\n", bare(first.get(key)?.as_value()?))));
+    let shared: String = shared.collect();
+    for (command, number) in commands.iter().zip(2..) {
+        let keys =
+            format!("name = {}\ncommand = {}\n{shared}", text(&format!("{name}_{number}")), string_array(command));
+        document.add_table("service", "A further service of yours.", &keys);
     }
     Ok(document.text())
 }

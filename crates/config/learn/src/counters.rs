@@ -4,7 +4,7 @@ use flows::inventory::{Inventory, ProgramStep};
 use steps::Role;
 
 use crate::links::{Link, links};
-use crate::plans::INPUTS_AFTER_ABORTS;
+use crate::plans::{INPUTS_AFTER_ABORTS, first_of_each_kind};
 use crate::probes::Varying;
 use crate::way::Way;
 
@@ -15,12 +15,8 @@ const MAX_ABORTS: usize = 6;
 pub fn writes_to_abort<'a>(ways: &'a [Way<'a>]) -> Vec<&'a ProgramStep> {
     let with_counters =
         ways.iter().filter(|way| links(way, &Varying::default(), &|_| true).iter().any(|link| link.id.is_counter()));
-    let mut writes: Vec<&ProgramStep> = Vec::new();
-    for step in with_counters.flat_map(|way| way.steps).filter(|step| step.role == Role::Write) {
-        if writes.len() < MAX_ABORTS && writes.iter().all(|it| (&it.service, &it.name) != (&step.service, &step.name)) {
-            writes.push(step);
-        }
-    }
+    let mut writes = first_of_each_kind(with_counters.flat_map(|way| way.steps), &[Role::Write]);
+    writes.truncate(MAX_ABORTS);
     writes
 }
 

@@ -260,14 +260,30 @@ impl Document {
         }
     }
 
-    /// Adds `expect.reference`, and those entries to its `except` that it lacks. Each entry comes with its reason.
-    pub fn add_reference(&mut self, except: &[(String, String)]) {
-        let remark = "Learned: all other values that an input produces must match a run without faults.";
-        self.add_key("expect", "reference", if except.is_empty() { "{}" } else { "{ except = [] }" }, remark);
+    /// Adds `expect.reference`, those entries to its `except` that it lacks, and `except_words` unless it has that. Each entry comes
+    /// with its reason.
+    pub fn add_reference(&mut self, except: &[(String, String)], words: &[String]) {
+        let remark =
+            "Learned: all other values must match a run without faults, except those whose names tell of a failure.";
+        let words = plan::write::string_array(words);
+        let entries = if except.is_empty() { "" } else { ", except = []" };
+        self.add_key("expect", "reference", &format!("{{ except_words = {words}{entries} }}"), remark);
+        let reference = self.table("expect").get_mut("reference").and_then(Item::as_table_like_mut).expect(VALID);
+        reference.entry("except_words").or_insert(words.parse::<Value>().expect(GENERATED).into());
         for (entry, reason) in except {
-            let reference = self.table("expect").get_mut("reference").and_then(Item::as_table_like_mut).expect(VALID);
             push_text(reference.entry("except").or_insert(Array::new().into()), Some(reason), entry);
         }
+    }
+
+    /// Lets `expect.unreached` have exactly these entries. Each comes with its remark.
+    pub fn set_unreached(&mut self, entries: &[(String, String)]) {
+        let remark =
+            "Learned: the subscriptions and outputs that no input reaches. Any other makes a table incomplete.";
+        self.add_key("expect", "unreached", "[]", remark);
+        let list = self.table("expect").get_mut("unreached").expect("the key was added");
+        let is_unreached = |known: &Value| entries.iter().any(|(entry, _)| known.as_str() == Some(entry));
+        list.as_array_mut().expect(VALID).retain(is_unreached);
+        entries.iter().for_each(|(entry, remark)| push_text(list, Some(remark), entry));
     }
 
     /// Adds an entry to the `files` of a program.

@@ -9,7 +9,7 @@ use crate::document::Document;
 use crate::samples::{Sample, Uniqueness, Variation};
 use crate::start::Start;
 use crate::way::Way;
-use crate::{MAX_DECLARATIONS, MAX_ROUNDS, RunResult, Runner, plans, uncovered};
+use crate::{MAX_DECLARATIONS, MAX_ROUNDS, RunResult, Runner, SEED, plans, uncovered};
 
 /// A run whose inputs have reached a destination.
 pub struct Followed {
@@ -57,7 +57,7 @@ pub fn follow_inputs(
             continue;
         }
         tried.push(document.text());
-        let plan = runner.resolve(&document.text(), 1)?;
+        let plan = runner.resolve(&document.text(), SEED)?;
         let run = runner.run("varying the inputs", &plans::with_many_inputs(&plan))?;
         let ways = start.ways(&plan, &run.inventory);
         let is_unvaried = document.text() == unique.document.text();
@@ -154,7 +154,7 @@ fn send_inputs(document: &mut Document, start: &Start, runner: &mut dyn Runner) 
     let mut rounds = 1..MAX_ROUNDS;
     let mut declarations = 0..MAX_DECLARATIONS;
     loop {
-        let plan = runner.resolve(&document.text(), 1)?;
+        let plan = runner.resolve(&document.text(), SEED)?;
         let run = runner.run("following the inputs", &plans::with_few_inputs(&plan))?;
         let has_late = !rounds.is_empty() && start.declare_late_topics(document, &plan, &run.inventory);
         let has_missing = declarations.next().is_some() && start.declare_missing(document, &plan, &run);

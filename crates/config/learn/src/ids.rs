@@ -1,8 +1,10 @@
 //! Finds the values that tell the inputs apart, and the fields and patterns that read them from other items.
 
 use std::collections::BTreeSet;
+use std::rc::Rc;
 use std::sync::LazyLock;
 
+use flows::IdSearch;
 use flows::inventory::{Entry, Place, PlaceKind};
 use plan::write::text;
 use regex_lite::{Regex, escape};
@@ -45,24 +47,42 @@ pub struct Id {
 /// One side of a flow's `by`.
 #[derive(Clone)]
 pub struct Reader {
+    /// The field that has the id, or contains it.
     pub field: String,
+    /// Finds the id inside that field.
     pub pattern: Option<Regex>,
+    /// Finds the ids anywhere in an output, unless a field is the id.
+    pub search: Option<Rc<IdSearch>>,
 }
 
 impl Reader {
     pub fn read<'a>(&self, entry: &'a Entry) -> Vec<&'a str> {
+        if let Some(search) = &self.search {
+            return entry.fields.values().flatten().flat_map(|text| occurrences(search, text)).collect();
+        }
         let find = |text: &'a String| {
             self.pattern.as_ref().map_or(Some(&**text), |it| Some(it.captures(text)?.get(1)?.as_str()))
         };
         entry.fields.get(&self.field).into_iter().flatten().filter_map(find).collect()
     }
 
+    /// Whether the field or the pattern gives the id, as the inputs of a flow need it.
+    pub fn has_path(&self) -> bool {
+        self.search.is_none() || self.pattern.is_some()
+    }
+
+    /// The field and the pattern.
     pub fn to_toml(&self) -> String {
         let field = text(&self.field);
         self.pattern
             .as_ref()
             .map_or(field.clone(), |it| format!("{{ field = {field}, pattern = {} }}", text(it.as_str())))
     }
+}
+
+/// The parts of a text that are ids.
+fn occurrences<'a>(search: &IdSearch, text: &'a str) -> Vec<&'a str> {
+    search.in_text(text).into_iter().filter_map(|id| text.matches(id).next()).collect()
 }
 
 /// The value of a field, if all the entries have the same one.
@@ -128,7 +148,7 @@ impl Id {
     }
 
     /// A regular expression for these values and those of later inputs.
-    pub fn shape(&self) -> String {
+    fn shape(&self) -> String {
         let with_numbers =
             |value: &String| regex(r"\d+").replace_all(&escape(value).replace(r"\-", "-"), r"\d+").into_owned();
         let (first, length) = (with_numbers(&self.values[0]), self.values[0].len());
@@ -144,8 +164,25 @@ impl Id {
         }
     }
 
-    /// The reader that finds the id of every input at a place. A flow needs its field in all the place's items.
+    /// The reader that finds the id of every input at a place: a field that is the id, or else a search of the whole items.
     pub fn find_in(&self, place: &Place) -> Option<Reader> {
+        let path = self.find_path_in(place);
+        let is_whole_field = path.as_ref().is_some_and(|path| path.pattern.is_none());
+        if is_whole_field || !self.values.iter().all(|value| IdSearch::is_possible(value)) {
+            return path;
+        }
+        let search = IdSearch::new(self.values.iter().cloned());
+        let has_all = |field: &&String| {
+            let texts = place.entries.iter().filter_map(|entry| entry.fields.get(*field)).flatten();
+            BTreeSet::from_iter(texts.flat_map(|text| search.in_text(text))).len() == self.values.len()
+        };
+        let Some(field) = fields(&place.entries).into_iter().find(has_all) else { return path };
+        let path = path.unwrap_or(Reader { field: field.clone(), pattern: None, search: None });
+        Some(Reader { search: Some(Rc::new(search)), ..path })
+    }
+
+    /// The field or pattern that gives the id of every input at a place. A flow needs that field in all the place's items.
+    pub fn find_path_in(&self, place: &Place) -> Option<Reader> {
         let mut fields = fields(place.entries.first());
         fields.retain(|field| place.entries.iter().all(|entry| entry.fields.contains_key(*field)));
         // With `*`, the other arguments of a task would count as ids too.
@@ -155,7 +192,7 @@ impl Id {
         };
         let whole =
             fields.iter().filter(has_only_ids).filter(|field| !self.is_counter() || self.is_named_by(place, field));
-        let whole = whole.map(|field| Reader { field: (*field).clone(), pattern: None });
+        let whole = whole.map(|field| Reader { field: (*field).clone(), pattern: None, search: None });
         whole.chain(fields.iter().flat_map(|field| self.patterns(place, field))).find(|reader| {
             let found = BTreeSet::from_iter(place.entries.iter().flat_map(|entry| reader.read(entry)));
             self.values.iter().all(|value| found.contains(value.as_str()))
@@ -184,6 +221,7 @@ impl Id {
         let reader = |context: &String| Reader {
             field: field.to_owned(),
             pattern: Some(regex(&format!("{}({})", escape(context), self.shape()))),
+            search: None,
         };
         contexts.iter().map(reader).collect()
     }

@@ -1,8 +1,8 @@
 //! Derives a scenario's checks from runs without faults.
 //!
 //! [`learn`] has four stages. A run without inputs shows the problems and the duration of the start. Runs with unique and varied inputs show
-//! where each arrives. Further undisturbed runs show which values depend on the order or the time. The derived checks are then tried on
-//! another seed, and on changed copies of the effects.
+//! where each arrives. Repeats with harmless changes show which values may vary. The derived checks are then tried on
+//! a burst of inputs, and on changed copies of the effects.
 
 mod checks;
 mod commands;
@@ -18,6 +18,7 @@ pub mod layout;
 mod links;
 mod mutations;
 mod names;
+mod observe;
 mod plans;
 mod probes;
 mod queries;
@@ -36,26 +37,27 @@ mod way;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use flows::Unreached;
 use flows::inventory::Inventory;
 use plan::Plan;
-use plan::keys::Section;
 
 use self::checks::Observations;
-pub use self::commands::add_runtime_options;
+pub use self::commands::{add_runtime_options, add_services};
 pub use self::compact::compact;
 use self::document::Document;
 use self::follow::Followed;
-use self::probes::{Probes, Varying};
 use self::samples::Sample;
 use self::start::Start;
 pub use self::stubs::{Stub, add_stubs, propose_stub};
 
+/// The number of runs if none is repeated.
+pub const USUAL_RUNS: usize = 9;
 /// The number of times that checks are removed and the rest tried again.
 const MAX_ROUNDS: usize = 3;
 /// The number of times that a run is repeated with further topics or queues. A program may name only one before it exits.
 const MAX_DECLARATIONS: usize = 8;
-/// The seed of the runs that test what seed 1 has shown. Runs with one seed share the boots of their programs.
-const OTHER_SEED: u64 = 2;
+/// The seed of all runs, which so share the boots of their programs.
+const SEED: u64 = 1;
 
 /// Reads and runs scenarios. An error is a complete message.
 pub trait Runner {
@@ -64,6 +66,9 @@ pub trait Runner {
 
     /// Runs a plan. `purpose` is shown as progress.
     fn run(&mut self, purpose: &str, plan: &Plan) -> Result<RunResult, String>;
+
+    /// Gets the scenario with its inputs and without new checks, once an input has been followed. Learning can continue from that text.
+    fn on_followed(&mut self, _text: String) {}
 }
 
 /// The parts of a run's report that learning needs.
@@ -79,6 +84,8 @@ pub struct RunResult {
     pub signatures: BTreeSet<String>,
     /// The fields that differed from the `values` of each flow.
     pub differing_fields: BTreeMap<String, BTreeSet<String>>,
+    /// The subscriptions without a message, and the declared outputs without a write.
+    pub unreached: Vec<Unreached>,
     /// The warnings about programs, such as a refused connection.
     pub warnings: Vec<String>,
     /// The programs' lines with an error, which may explain a failure.
@@ -128,6 +135,8 @@ pub struct Learned {
     pub undecided: Vec<String>,
     /// The other effects that no check covers.
     pub uncovered: Vec<String>,
+    /// The places that no input has reached, each with the sample that would.
+    pub unreached: Vec<String>,
     /// The violations of derived checks in runs without any fault. Those checks are in the scenario.
     pub findings: Vec<String>,
     /// The inputs that were not followed, the places that were not read, and the other failures without a fault.
@@ -146,12 +155,13 @@ pub fn learn(
 ) -> Result<Learned, String> {
     let mut document = Document::parse(text)?;
     let start = Start::measure(&mut document, sample, additions, runner)?;
+    document.notes.extend(sample.iter().flat_map(|sample| sample.notes()).cloned());
     let Followed { document, plan, run, .. } = follow::follow_inputs(&document, sample, &start, runner)?;
+    runner.on_followed(document.text());
     let mut ways = start.ways(&plan, &run.inventory);
 
-    let later_plan = runner.resolve(&document.text(), OTHER_SEED)?;
-    let later_run = runner.run("waiting for timers", &plans::with_long_end(&later_plan))?.inventory;
-    let later = start.ways(&later_plan, &later_run);
+    let later_run = runner.run("changing the random numbers", &plans::with_other_random_numbers(&plan))?.inventory;
+    let later = start.ways(&plan, &later_run);
     ways.iter_mut().for_each(|way| way.confirm(&later));
     let writes = counters::writes_to_abort(&ways);
     let mut aborted = None;
@@ -160,8 +170,9 @@ pub fn learn(
     }
 
     let exclusions = way::exclusions(&plan, &ways, &run.inventory);
-    let except: Vec<String> = exclusions.keys().cloned().collect();
-    let varying = probe(&plan, [&run.inventory, &later_run], &except, runner)?;
+    let followed =
+        observe::Followed { document: &document, plan: &plan, ways: &ways, longer: &run.inventory, random: &later_run };
+    let varying = observe::find_varying(&followed, exclusions.keys().cloned().collect(), runner)?;
     let replicas = replicas::find(&ways[0], &run.inventory, &later_run);
     let observed = Observations {
         replicas: &replicas,
@@ -174,27 +185,6 @@ pub fn learn(
     };
     let learned = trial::try_checks(&document, &plan, &observed, &run, sample.is_some(), runner)?;
     Ok(Learned { start_seconds: start.seconds, ..learned })
-}
-
-/// Makes the further undisturbed runs that show which values vary. `followed` has the two runs with many inputs.
-fn probe(
-    plan: &Plan,
-    followed: [&Inventory; 2],
-    except: &[String],
-    runner: &mut dyn Runner,
-) -> Result<Varying, String> {
-    let [longer, again] = followed.map(|inventory| &inventory.effects);
-    if flows::reference::compare(longer, longer, except).places.is_empty() {
-        return Ok(Varying::default());
-    }
-    let mut with_reference = plan.clone();
-    with_reference.expect.reference.get_or_insert_with(Section::blank);
-    let reference_plan = with_reference.reference_plan().expect("the plan has a reference");
-    let mut effects_of = |purpose: &str, plan: &Plan| runner.run(purpose, plan).map(|run| run.inventory.effects);
-    let reference = effects_of("sending one input at a time", &reference_plan)?;
-    let repeated = effects_of("repeating the inputs", &plans::with_repeats(plan))?;
-    let held = plans::with_held_input(plan).map(|plan| effects_of("holding an input back", &plan)).transpose()?;
-    Ok(Probes { reference: &reference, longer, again, repeated: &repeated, held: held.as_ref() }.find_varying(except))
 }
 
 /// Each text on lines of its own, below the line before it.

@@ -3,20 +3,18 @@
 use std::collections::BTreeSet;
 
 use flows::inventory::{Entry, PlaceKind};
-use plan::write::{key, string_array, text};
+use plan::write::{key, text};
 use plan::{Flow, Times};
 
-use crate::ids::{self, Id, Reader, common_value, regex};
+use crate::ids::{self, Id, Reader, common_value};
 use crate::names::{has_any, is_id, leaf};
 use crate::probes::Varying;
 use crate::way::{Stop, Way};
 
-/// The number of values that a `where` may exclude.
-const MAX_EXCLUDED: usize = 20;
 const MAX_KIND_BYTES: usize = 100;
 
 /// The words in the names of fields that tell the kinds of message apart.
-const KINDS: &str = "type kind event action status state";
+pub const KINDS: &str = "type kind event action status state";
 /// The words in the requests that only ask for something, and so leave nothing behind.
 const QUESTIONS: &str = "auth authorize check lookup price query quote search token validate verify";
 
@@ -26,8 +24,8 @@ pub struct Link<'a> {
     /// The stops of the inputs and of the outputs, each with the reader of the id.
     pub ends: [(&'a Stop<'a>, &'a Reader); 2],
     pub id: &'a Id,
-    /// A field and its test in TOML, which leave out the inputs that belong to no way through both ends.
-    pub filter: Option<(&'a str, String)>,
+    /// The way's source, if the flow must leave out other traffic or unfinished histories.
+    pub sent_by: Option<&'a str>,
     /// The kind of the outputs, if their place may have several.
     pub kind: Option<Kind<'a>>,
     /// The field of the inputs within whose values the outputs keep their order.
@@ -173,8 +171,10 @@ fn closeness(way: &Way<'_>, from: &Stop<'_>, to: &Stop<'_>) -> u8 {
 
 impl<'a> Link<'a> {
     fn new(way: &'a Way<'a>, from: &'a Stop<'a>, to: &'a Stop<'a>) -> Option<Link<'a>> {
+        let sent_by = (from.other_traffic() > 0 || way.has_histories()).then_some(way.source.as_str());
         let link = |(index, id): (usize, &'a Id)| {
-            let ends = [(from, from.readers[index].as_ref()?), (to, to.readers[index].as_ref()?)];
+            let input = from.readers[index].as_ref().filter(|reader| reader.has_path())?;
+            let ends = [(from, input), (to, to.readers[index].as_ref()?)];
             // A request that fails has no response, and a message that is sent again may get a new id of its own.
             let is_of_response = ends[0].1.field.starts_with("response");
             let origin = way.stops.iter().position(|stop| stop.readers[index].is_some())?;
@@ -188,18 +188,12 @@ impl<'a> Link<'a> {
                 is_of_response,
                 is_of_message,
                 id.is_counter(),
-                ends.iter().any(|it| it.1.pattern.is_some()),
+                ends.iter().any(|it| it.1.pattern.is_some() || it.1.search.is_some()),
                 !is_id(&id.field),
             );
-            Some((rank, Link { ends, id, filter: None, kind: None, order: None, is_secondary: false }))
+            Some((rank, Link { ends, id, sent_by, kind: None, order: None, is_secondary: false }))
         };
-        let (_, mut link) = way.ids.iter().enumerate().filter_map(link).min_by_key(|(rank, _)| *rank)?;
-        let mut foreign = link.unmatched(0);
-        foreign.extend(from.place.entries.iter().filter(|entry| link.ends[0].1.read(entry).is_empty()));
-        if !foreign.is_empty() {
-            link.filter = Some(link.filter_against(way, &foreign)?);
-        }
-        Some(link)
+        way.ids.iter().enumerate().filter_map(link).min_by_key(|(rank, _)| *rank).map(|(_, link)| link)
     }
 
     /// The link from a caller's requests to their own responses. `None` if only the responses tell the requests apart.
@@ -224,24 +218,11 @@ impl<'a> Link<'a> {
         (is_id(&self.id.field) && !self.id.field.ends_with(".key")) || self.id.field == "response"
     }
 
-    /// The entries at the end with this index that have an id which the other end lacks.
-    pub fn unmatched(&self, end: usize) -> Vec<&'a Entry> {
-        let ((stop, reader), (other, other_reader)) = (self.ends[end], self.ends[1 - end]);
-        let known = BTreeSet::from_iter(other.place.entries.iter().flat_map(|entry| other_reader.read(entry)));
-        stop.place.entries.iter().filter(|entry| reader.read(entry).iter().any(|id| !known.contains(id))).collect()
-    }
-
-    fn filter_against(&self, way: &Way<'_>, foreign: &[&Entry]) -> Option<(&'a str, String)> {
-        let (from, reader) = self.ends[0];
-        let values =
-            |field: &str| Vec::from_iter(foreign.iter().filter_map(|entry| entry.fields.get(field)).flatten().cloned());
-        let by_shape = way.ids.iter().zip(&from.readers).find_map(|(id, reader)| {
-            let (field, shape) = (reader.as_ref()?.field.as_str(), regex(&id.shape()));
-            let separates = shape.is_match(&id.values[0]) && !values(field).iter().any(|it| shape.is_match(it));
-            separates.then(|| (field, format!("{{ pattern = {} }}", text(shape.as_str()))))
-        });
-        let by_values = || (reader.field.as_str(), format!("{{ not = {} }}", string_array(&values(&reader.field))));
-        by_shape.or_else(|| (foreign.len() <= MAX_EXCLUDED).then(by_values))
+    /// The entries at the destination with an id that no entry at the start has.
+    pub fn outputs_without_input(&self) -> Vec<&'a Entry> {
+        let [(from, input), (to, output)] = self.ends;
+        let known = BTreeSet::from_iter(from.place.entries.iter().flat_map(|entry| input.read(entry)));
+        to.place.entries.iter().filter(|entry| output.read(entry).iter().any(|id| !known.contains(id))).collect()
     }
 
     fn times(&self) -> Times {
@@ -255,13 +236,14 @@ impl<'a> Link<'a> {
 
     /// Whether a flow between the same ends permits something that this link would not.
     pub fn is_stricter_than(&self, flow: &Flow) -> bool {
-        ![Times::ExactlyOnce, self.times()].contains(&flow.times) || (self.filter.is_none() && !flow.filters.is_empty())
+        ![Times::ExactlyOnce, self.times()].contains(&flow.times)
+            || (self.sent_by.is_none() && !flow.filters.is_empty())
     }
 
     /// The flow's keys after `from` and `to`.
     pub fn keys(&self, way: &Way<'_>) -> String {
-        let [(from, input), (_, output)] = self.ends.map(|(stop, reader)| (stop, reader.to_toml()));
-        let by = by_to_toml(&input, &output);
+        let [(from, input), (_, output)] = self.ends;
+        let by = by_to_toml(&input.to_toml(), output);
         let is_once = self.times() == Times::ExactlyOnce;
         let identifies = self.has_identity();
         let per = match (&from.place.kind, std::ptr::eq(from, &way.stops[0])) {
@@ -269,22 +251,23 @@ impl<'a> Link<'a> {
             (PlaceKind::Facts, _) if is_once && (!identifies || self.id.field.starts_with("response")) => {
                 "per = \"request\"\n"
             }
+            _ if way.has_histories() => "per = \"id\"\n",
             (_, false) if identifies || !is_once || from.count() != Some(1) => "per = \"id\"\n",
             _ => "",
         };
-        let filter = self
-            .filter
-            .as_ref()
-            .map(|(field, test)| format!("where = {{ {} = {test} }}\n", key(field)))
-            .unwrap_or_default();
+        let sent_by = self.sent_by.map(|source| format!("sent_by = [{}]\n", text(source)));
         let kind = self.kind.map(|kind| format!("where_output = {{ {} }}\n", kind.to_toml()));
         let order = self.order.map(|field| format!("order = {}\n", text(field)));
-        let filter = filter + &kind.unwrap_or_default() + &order.unwrap_or_default();
+        let filter: String = [sent_by, kind, order].into_iter().flatten().collect();
         format!("by = {by}\ntimes = \"{}\"\n{per}{filter}", if is_once { "exactly-once" } else { "at-least-once" })
     }
 }
 
-/// The value of `by` for the readers of both ends, which are in TOML.
-pub fn by_to_toml(input: &str, output: &str) -> String {
-    if input == output { input.to_owned() } else { format!("{{ from = {input}, to = {output} }}") }
+/// The value of `by`. `input` is in TOML.
+pub fn by_to_toml(input: &str, output: &Reader) -> String {
+    if output.search.is_some() {
+        return format!("{{ from = {input} }}");
+    }
+    let output = output.to_toml();
+    if input == output { output } else { format!("{{ from = {input}, to = {output} }}") }
 }

@@ -1,7 +1,12 @@
 //! Derives the plans of the runs from the scenario's plan.
 
+use std::collections::BTreeSet;
+
 use flows::inventory::ProgramStep;
-use plan::{ARRIVAL, AtStep, Burst, Duration, Fault, FaultKind, Learning, Plan, Rate, Selector, Trigger};
+use plan::{
+    ARRIVAL, AtStep, Burst, Duration, Fault, FaultKind, Learning, Plan, Rate, Ratio, Reseed, Selector, Trigger,
+};
+use steps::Role;
 
 /// The time for which the start is watched, which is also the time that a service has to begin listening.
 const START: Duration = Duration::from_secs(60);
@@ -20,18 +25,19 @@ const LONG_ARRIVAL: Duration = Duration::from_secs(300);
 pub const INPUTS_AFTER_ABORTS: usize = 16;
 /// The number of inputs that arrive at once, as in the backlog of crash points.
 const BURST: u32 = 20;
+/// The delay of a late response, as in the column `late` of crash points.
+const LATENESS: Duration = Duration::from_secs(3);
+/// A rate at which a late response and a redelivery end before the next input.
+const DELAYED_RATE: Rate = Rate { count: 10, per: Duration::from_secs(60) };
+/// The time of the first delayed input, which is in another minute than that of the other runs.
+const DELAYED_START: Duration = Duration::from_secs(61);
 
-/// The scenario as it is, without its faults and the expectations that may depend on them.
-pub fn at_full_length(scenario: &Plan) -> Plan {
+/// A short run in which inputs overlap, without the scenario's faults and the expectations that may depend on them.
+pub fn with_burst(scenario: &Plan) -> Plan {
     let mut plan = scenario.clone();
     plan.remove_faults();
-    (plan.expect.never, plan.expect.eventually) = Default::default();
-    plan
-}
-
-/// A short run in which inputs overlap.
-pub fn with_burst(scenario: &Plan) -> Plan {
-    let mut plan = at_full_length(scenario);
+    plan.expect.never.clear();
+    plan.expect.eventually.clear();
     plan.set_bursts(&[Burst { at: Duration::ZERO, count: BURST }]);
     (plan.phases.chaos, plan.phases.settle) = (INPUTS, ARRIVAL);
     plan
@@ -57,10 +63,19 @@ pub fn with_many_inputs(scenario: &Plan) -> Plan {
     scenario.undisturbed(MANY_INPUTS, sustainable_rate(scenario))
 }
 
-/// The same run with further inputs, so that a formula must hold for another number of them, and with more time at its end.
-pub fn with_long_end(scenario: &Plan) -> Plan {
+/// The same run with other random numbers in the programs. It has further inputs, so that a formula must hold for another number of
+/// them, and more time at its end.
+pub fn with_other_random_numbers(scenario: &Plan) -> Plan {
     let mut plan = scenario.undisturbed(INPUTS_BEFORE_LONG_END, sustainable_rate(scenario));
+    plan.learning = Some(Learning::OtherRandomNumbers);
     plan.phases.settle = LONG_ARRIVAL;
+    plan
+}
+
+/// The run with many inputs, with other delays of the network and the disks. The programs keep their random numbers.
+pub fn with_other_schedule(scenario: &Plan) -> Plan {
+    let mut plan = with_many_inputs(scenario);
+    plan.reseeds.push(Reseed { at: Duration::ZERO, seed: plan.seed + 1, faults: true });
     plan
 }
 
@@ -74,47 +89,65 @@ pub fn with_repeats(scenario: &Plan) -> Plan {
     let mut plan = with_few_inputs(scenario);
     // The fault must be active when the first input is sent.
     plan.phases.inputs_start = Some(INTERVAL);
-    let sources = plan.input_sources().map(|name| Selector::Group(name.clone())).collect();
-    add_fault(&mut plan, FaultKind::RepeatInput { node: Selector::List(sources), lasts: None });
+    add_fault(&mut plan, Duration::ZERO, None, FaultKind::RepeatInput { node: sources(scenario), lasts: None });
     plan
 }
 
-/// A run whose only input waits for the programs, which are stopped for some minutes. `None` without a producer, since no request waits.
-pub fn with_held_input(scenario: &Plan) -> Option<Plan> {
-    let mut plan = scenario.undisturbed(1, RATE);
-    plan.producers.iter().find(|producer| producer.program.is_none())?;
-    plan.callers.iter_mut().for_each(|caller| caller.delay = LONG_ARRIVAL.plus(START));
-    plan.phases.inputs_start = Some(START);
-    plan.phases.inputs_stop = Some(START.plus(Duration::from_millis(500)));
-    plan.phases.chaos = LONG_ARRIVAL.plus(INTERVAL);
-    plan.phases.settle = plan.phases.warmup.plus(ARRIVAL);
-    let programs = plan.lasting_programs().iter().map(|program| Selector::Group(program.service.clone())).collect();
-    add_fault(&mut plan, FaultKind::shutdown(Selector::List(programs), Some(LONG_ARRIVAL)));
-    Some(plan)
-}
-
-fn add_fault(plan: &mut Plan, kind: FaultKind) {
-    plan.faults.push(Fault {
-        id: "probe".into(),
-        trigger: Trigger::At(Duration::ZERO),
-        step: None,
-        kind,
-        upgrade_to: None,
-        optional: true,
-        max_down: None,
-    });
+/// A run whose inputs come a minute later and have old timestamps, and in which each of these requests gets one late response.
+/// No input overtakes another, and no process ends.
+pub fn with_delays(scenario: &Plan, inputs: u32, requests: &[&ProgramStep]) -> Plan {
+    let rate = [DELAYED_RATE, sustainable_rate(scenario)].into_iter().max_by_key(|rate| rate.interval());
+    let rate = rate.expect("the array has two rates");
+    let mut plan = scenario.undisturbed(inputs, rate);
+    plan.phases.inputs_start = Some(DELAYED_START);
+    plan.phases.inputs_stop = plan.phases.inputs_stop.map(|stop| stop.plus(DELAYED_START));
+    plan.phases.chaos = plan.phases.chaos.plus(DELAYED_START);
+    let node = sources(scenario);
+    let old_clock = FaultKind::Clock { node, jump: LONG_ARRIVAL, drift: Ratio(0), back: true, lasts: None };
+    add_fault(&mut plan, Duration::ZERO, None, old_clock);
+    for (index, request) in (0..u64::from(inputs)).zip(requests) {
+        let at = DELAYED_START.plus(Duration::from_nanos(index * rate.interval().nanos()));
+        let to = peers(scenario, request);
+        let stall = FaultKind::StallConnection { from: Selector::emitter(), to, lasts: Some(LATENESS) };
+        add_fault(&mut plan, at, Some(first_occurrence(request, false)), stall);
+    }
+    plan
 }
 
 /// A run in which each of these writes fails once, so that counters which only happened to agree move apart.
 pub fn with_aborts(scenario: &Plan, writes: &[&ProgramStep]) -> Plan {
     let mut plan = with_few_inputs(scenario);
     for (index, write) in (1..).zip(writes) {
-        let (id, trigger) = (format!("abort-{index}"), Trigger::At(Duration::from_secs(2 * index)));
-        let kind = FaultKind::ResetConnections { from: Selector::emitter(), to: Selector::Node(write.peer.clone()) };
-        let step = Some(AtStep::new(write.service.clone(), write.name.to_string(), true, 1));
-        plan.faults.push(Fault { id, trigger, step, kind, upgrade_to: None, optional: true, max_down: None });
+        let reset = FaultKind::ResetConnections { from: Selector::emitter(), to: peers(scenario, write) };
+        add_fault(&mut plan, Duration::from_secs(2 * index), Some(first_occurrence(write, true)), reset);
     }
     let inputs = Duration::from_secs((2 * writes.len() + INPUTS_AFTER_ABORTS) as u64);
     (plan.phases.inputs_stop, plan.phases.chaos) = (Some(inputs), inputs.plus(INTERVAL));
     plan
+}
+
+/// The first step of each kind that has one of these roles.
+pub fn first_of_each_kind<'a>(steps: impl Iterator<Item = &'a ProgramStep>, roles: &[Role]) -> Vec<&'a ProgramStep> {
+    let mut kinds = BTreeSet::new();
+    steps.filter(|step| roles.contains(&step.role) && kinds.insert((&step.service, &step.name))).collect()
+}
+
+fn sources(plan: &Plan) -> Selector {
+    Selector::List(plan.input_sources().map(|name| Selector::Group(name.clone())).collect())
+}
+
+/// Another occurrence of a step may go to another broker.
+fn peers(plan: &Plan, step: &ProgramStep) -> Selector {
+    let is_broker = plan.group("brokers").is_some_and(|brokers| brokers.contains(&step.peer));
+    if is_broker { Selector::Group("brokers".into()) } else { Selector::Node(step.peer.clone()) }
+}
+
+fn first_occurrence(step: &ProgramStep, is_before: bool) -> AtStep {
+    AtStep::new(step.service.clone(), step.name.to_string(), is_before, 1)
+}
+
+fn add_fault(plan: &mut Plan, at: Duration, step: Option<AtStep>, kind: FaultKind) {
+    let id = format!("probe-{}", plan.faults.len() + 1);
+    let trigger = Trigger::At(at);
+    plan.faults.push(Fault { id, trigger, step, kind, upgrade_to: None, optional: true, max_down: None });
 }

@@ -8,9 +8,9 @@ use steps::Role;
 
 use crate::destinations::{self, declare, has_topics};
 use crate::document::Document;
-use crate::samples::{Request, Sample, Uniqueness, with_unused_base};
+use crate::samples::{Request, Sample, Setting, Uniqueness, with_unused_base};
 use crate::way::Way;
-use crate::{Additions, MAX_DECLARATIONS, RunResult, Runner, indented, plans, totals};
+use crate::{Additions, MAX_DECLARATIONS, RunResult, Runner, SEED, indented, plans, totals};
 
 const SECOND: u64 = 1_000_000_000;
 /// The seconds between the measured start and the first input, which cover the variation between seeds.
@@ -35,7 +35,7 @@ impl Start {
         additions: &Additions,
         runner: &mut dyn Runner,
     ) -> Result<Start, String> {
-        let plan = runner.resolve(&document.text(), 1)?;
+        let plan = runner.resolve(&document.text(), SEED)?;
         if document.has_parts_in_variants() {
             return Err("error: --learn cannot complete a scenario whose variants declare its parts\n\
                         help: copy one variant into a file of its own"
@@ -85,7 +85,7 @@ impl Start {
             let mut with_input = document.clone();
             // The sample's topic and set-up requests belong to the start. The address of a request may be known only after it.
             _ = self.add_input(&mut with_input, sample, Uniqueness::None);
-            let plan = plans::without_inputs(&runner.resolve(&with_input.text(), 1)?);
+            let plan = plans::without_inputs(&runner.resolve(&with_input.text(), SEED)?);
             let run = runner.run("starting the services", &plan)?;
             self.missing = destinations::missing(&run);
             let has_failed = !run.inventory.problems.is_empty() || !run.inventory.exits.is_empty();
@@ -136,8 +136,16 @@ impl Start {
                 } else if !destinations::programs_declare_queues(&self.plan) {
                     declare(document, &self.plan, &message.destination, "The queue of the sample.");
                 }
-                let is_for_stomp = self.inventory.steps.iter().any(|step| step.name.verb() == "SUBSCRIBE");
-                let keys = message.keys(self.plan.system(), uniqueness, &delay(0), is_for_stomp);
+                let is_queue = self.plan.queueing().queue(&message.destination).is_some()
+                    || self.inventory.places.iter().any(|place| place.name == message.destination);
+                let setting = Setting {
+                    system: self.plan.system(),
+                    delay: &delay(0),
+                    is_for_stomp: self.inventory.steps.iter().any(|step| step.name.verb() == "SUBSCRIBE"),
+                    is_queue,
+                    scenario: &document.text(),
+                };
+                let keys = message.keys(&setting, uniqueness);
                 let keys = with_unused_base(&keys, &document.text());
                 document.add_table("producer", "The input: messages like your sample.", &(head + &keys));
                 document.set_in_producer(&name, "headers", &self.additions.headers);

@@ -27,7 +27,7 @@ const REQUEST: (&str, &str) = ("buyers", "{'email': 'aN@b.org'}");
 /// for each input. A row with `L` exists only after a timer. `V` differs between the runs.
 struct Application<'a> {
     places: &'a [(&'a str, &'a str)],
-    /// The flow that does not hold on further seeds. It is violated if it has the end `orders`, and otherwise cannot be judged.
+    /// The flow that does not hold in the trial. It is violated if it has the end `orders`, and otherwise cannot be judged.
     failing: &'a str,
 }
 
@@ -41,7 +41,7 @@ impl Runner for Application<'_> {
     fn run(&mut self, _: &str, plan: &Plan) -> Result<RunResult, String> {
         self.resolve(&plan.to_toml(), plan.seed)?;
         let (mut inventory, inputs) =
-            (Inventory::default(), if plan.learning == Some(Learning::Inputs) { 6 } else { 0 });
+            (Inventory::default(), if plan.learning.is_some_and(|it| it != Learning::Start) { 6 } else { 0 });
         for ((name, rows), at) in self.places.iter().zip(plan.phases.chaos_starts().nanos()..) {
             let is_due = |row: &&str| !row.contains('L') || plan.phases.settle.millis() > 100_000;
             let rows = rows.lines().filter(is_due).flat_map(|row| {
@@ -49,7 +49,8 @@ impl Runner for Application<'_> {
             });
             let rows =
                 Vec::from_iter(rows.map(|row| row.replace('\'', "\"").replace('T', &(100 - 2 * inputs).to_string())));
-            let rows = Vec::from_iter(rows.iter().map(|row| row.replace('V', &plan.seed.to_string())));
+            let rows =
+                Vec::from_iter(rows.iter().map(|row| row.replace('V', &plan.phases.settle.millis().to_string())));
             let (peer, name) = name.split_once('.').unwrap_or(("", name));
             let table = StoredTable {
                 database: "postgres".into(),
@@ -129,7 +130,7 @@ fn an_input_is_followed_by_generated_ids_and_not_by_counters_that_happen_to_be_e
             "from = fact(buyers), to = fact(orders_rows), by = email, times = exactly-once, per = request",
             "from = fact(orders_rows), to = orders, by = { from = id, to = orderId }, times = at-least-once",
             "to = order_id }, times = exactly-once",
-            r"to = { field = subject, pattern = '(inv-\d+)' }",
+            "to = fact(smtp), by = { from = number }",
             "values = { status = paid,",
         ],
     );
@@ -187,14 +188,11 @@ fn rows_that_the_application_seeds_need_neither_an_input_nor_an_output() {
         ("db.users", "{'email': 'root@b.org'}\n{'email': 'aN@b.org'}"),
         ("topic.orders", "{'to': 'aN@b.org'}"),
     ]);
-    assert_has(
-        &learned,
-        &["allow = [flow/unexpected/fact(buyers)/fact(users)]", r"where = { email = { pattern = 'a\d+@b\.org' } }"],
-    );
+    assert_has(&learned, &["allow = [flow/unexpected/fact(buyers)/fact(users)]", "sent_by = [buyers]"]);
 }
 
 #[test]
-fn a_check_that_cannot_be_judged_on_another_seed_is_left_out_with_a_warning_and_the_last_one_gives_an_error() {
+fn a_check_that_cannot_be_judged_in_the_trial_is_left_out_with_a_warning_and_the_last_one_gives_an_error() {
     let (places, failing) =
         ([REQUEST, ("db.users", REQUEST.1), ("topic.orders", REQUEST.1)], "fact(buyers) to fact(users)");
     let learned = learn(SCENARIO, None, &mut Application { places: &places, failing }).unwrap();
@@ -374,4 +372,25 @@ fn the_topics_that_a_failing_service_names_and_those_of_the_arguments_are_declar
 fn the_changelog_of_any_library_is_not_called_a_topic_of_kafka_streams() {
     let learned = learned(&[REQUEST, ("db.users", REQUEST.1), ("topic.changelog__sums", REQUEST.1)]);
     assert_has(&learned, &["changelog__sums: it seems to be an internal topic of a stream processor"]);
+}
+
+#[test]
+fn outputs_of_several_shapes_are_searched_for_the_id() {
+    let lines = "{'index': {'_id': 'aN@b.org'}}\n{'address': 'aN@b.org'}";
+    assert_has(&learned(&[REQUEST, ("topic.orders", lines)]), &["to = orders, by = { from = email }, times"]);
+}
+
+#[test]
+fn a_queue_or_topic_with_the_name_of_a_stub_is_declared() {
+    assert_has(&learned(&[REQUEST, ("topic.smtp", REQUEST.1)]), &["name = smtp, partitions", "to = smtp, by"]);
+}
+
+#[test]
+fn a_place_that_a_further_sample_reaches_leaves_the_list_and_an_empty_list_stays() {
+    let mut document = crate::Document::parse("[expect]\n").unwrap();
+    let entry = |name: &str| (format!("queue {name}"), format!("Learn {name}."));
+    document.set_unreached(&[entry("a"), entry("b")]);
+    document.set_unreached(&[entry("b")]);
+    assert!(document.text().ends_with("unreached = [\n    # Learn b.\n    \"queue b\",\n]\n"), "{}", document.text());
+    assert_has(&learned(&[REQUEST, ("db.users", REQUEST.1)]), &["unreached = []"]);
 }

@@ -115,9 +115,12 @@ fn sum<'a>(values: impl IntoIterator<Item = &'a String>) -> Option<f64> {
     values.into_iter().map(|value| number(value)).sum()
 }
 
-/// Compares the places with those of the run without inputs. With several kinds of input, no change can be assigned to one.
+/// Compares the places with those of the run without inputs. With several sources or histories, no change can be assigned to one message.
 pub fn add_totals<'a>(ways: &mut [Way<'a>], before: &'a Inventory, after: &'a Inventory) {
     let [way] = ways else { return };
+    if way.has_histories() {
+        return;
+    }
     for place in &after.places {
         let is_same = |other: &&Place| (&other.name, &other.kind) == (&place.name, &place.kind);
         let initial = before.places.iter().find(is_same).map_or(&[][..], |place| &place.entries);
@@ -189,7 +192,7 @@ fn shared_keys<'a>(from: &Stop<'a>, place: &Place) -> Vec<(&'a str, Reader)> {
         let is_amount = !is_id(field) && values.iter().all(|value| number(value).is_some());
         if !is_amount {
             let id = Id::with_values(&from.label, field, values.into_iter().cloned().collect());
-            keys.extend(id.find_in(place).map(|reader| (field, reader)));
+            keys.extend(id.find_path_in(place).map(|reader| (field, reader)));
         }
     }
     keys

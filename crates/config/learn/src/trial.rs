@@ -4,14 +4,14 @@ use plan::{Plan, Reference};
 
 use crate::checks::{Checks, Observations, Rejected};
 use crate::document::Document;
-use crate::gaps::Gaps;
+use crate::gaps::{Gaps, closing_sample};
 use crate::probes::{Varying, entry_of};
-use crate::{Learned, MAX_ROUNDS, OTHER_SEED, RunResult, Runner, indented, mutations, plans, uncovered};
+use crate::{Learned, MAX_ROUNDS, RunResult, Runner, SEED, indented, mutations, observe, plans, uncovered};
 
 /// The growth of connections or threads that a scenario permits. The usual pools have up to 200.
 const MAX_GROWTH: &str = "250";
 
-/// Writes the checks, and tries them on another seed. A check that cannot be judged is left out, and one that finds a violation stays.
+/// Writes the checks, and tries them on a burst of inputs. A check that cannot be judged is left out, and one that finds a violation stays.
 pub fn try_checks(
     document: &Document,
     plan: &Plan,
@@ -22,31 +22,28 @@ pub fn try_checks(
 ) -> Result<Learned, String> {
     let mut rejected = Rejected::new();
     let mut hints = Vec::new();
-    'rounds: for _ in 0..MAX_ROUNDS {
+    for _ in 0..MAX_ROUNDS {
         let mut checks = Checks::write(document.clone(), plan, observed, &rejected);
         if checks.covered.is_empty() {
             break;
         }
         add_reference(&mut checks.document, observed);
-        let with_checks = runner.resolve(&checks.document.text(), OTHER_SEED)?;
-        let mut failures = std::collections::BTreeMap::new();
-        for without_faults in [plans::with_burst, plans::at_full_length] {
-            let run = runner.run("trying the checks", &without_faults(&with_checks))?;
-            if checks.reject(&run, &mut rejected) {
-                hints = [run.warnings, run.errors].concat();
-                continue 'rounds;
-            }
-            let is_unjudged = !run.violated.contains(Reference::CHECK) && !observed.varying.places.is_empty();
-            if is_unjudged && let Some(reason) = run.failures.get(Reference::CHECK) {
-                // A comparison that cannot be made says nothing about the application. Its places are listed as gaps instead.
-                let varying = &Varying { places: Default::default(), ..observed.varying.clone() };
-                let observed = &Observations { varying, ..*observed };
-                let mut learned = try_checks(document, plan, observed, followed, has_new_input, runner)?;
-                learned.warnings.push(format!("the comparison with an undisturbed run is left out: {reason}"));
-                return Ok(learned);
-            }
-            failures.extend(run.failures);
+        let with_checks = runner.resolve(&checks.document.text(), SEED)?;
+        let run = runner.run("trying the checks", &plans::with_burst(&with_checks))?;
+        if checks.reject(&run, &mut rejected) {
+            hints = [run.warnings, run.errors].concat();
+            continue;
         }
+        let is_unjudged = !run.violated.contains(Reference::CHECK) && !observed.varying.places.is_empty();
+        if is_unjudged && let Some(reason) = run.failures.get(Reference::CHECK) {
+            // A comparison that cannot be made says nothing about the application. Its places are listed as gaps instead.
+            let varying = &Varying { places: Default::default(), ..observed.varying.clone() };
+            let observed = &Observations { varying, ..*observed };
+            let mut learned = try_checks(document, plan, observed, followed, has_new_input, runner)?;
+            learned.warnings.push(format!("the comparison with an undisturbed run is left out: {reason}"));
+            return Ok(learned);
+        }
+        let RunResult { failures, unreached, .. } = run;
         if let Some((_, reason)) = failures.iter().find(|(name, _)| has_new_input && has_check(plan, name)) {
             return Err(format!(
                 "error: with the sample, a check that the scenario has already fails without any fault: {reason}\n\
@@ -63,7 +60,7 @@ pub fn try_checks(
                 warnings.push(format!("the scenario does not pass even without a fault: {reason}"));
             }
         }
-        let mut gaps = Gaps::default();
+        let mut gaps = Gaps { unreached, ..Gaps::default() };
         uncovered::add_places(&mut gaps, plan, observed, &followed.inventory, &checks.covered);
         uncovered::add_values_beside_totals(&mut gaps, plan, observed);
         gaps.unchecked.extend(checks.partly_covered.iter().cloned());
@@ -73,20 +70,20 @@ pub fn try_checks(
     }
     let reasons = rejected.iter().map(|(label, reason)| format!("{label}: {reason}")).chain(hints);
     Err(format!(
-        "error: the inputs were followed, but no check of them can be judged on other seeds:{}\n\
+        "error: the inputs were followed, but no check of them can be judged in a further run:{}\n\
          help: if that is a bug of the application, fix it first; otherwise write the flows by hand",
         indented(reasons)
     ))
 }
 
-fn add_reference(document: &mut Document, Observations { varying, exclusions, .. }: &Observations<'_>) {
+fn add_reference(document: &mut Document, Observations { varying, exclusions, ways, .. }: &Observations<'_>) {
     if !varying.places.iter().any(|place| varying.is_compared(place)) {
         return;
     }
     let places = exclusions.iter().map(|(place, kind)| (place.clone(), format!("This seems to be {kind}.")));
     let values =
         varying.subjects.iter().map(|(subject, cause)| (entry_of(subject), format!("This {}.", cause.describe())));
-    document.add_reference(&places.chain(values).collect::<Vec<_>>());
+    document.add_reference(&places.chain(values).collect::<Vec<_>>(), &observe::except_words(ways));
 }
 
 fn has_check(plan: &Plan, name: &str) -> bool {
@@ -129,6 +126,9 @@ fn finish(
         gaps.undecided.into_iter().filter(|gap| !plan.expect.unchecked.contains(gap)).collect();
     let uncovered = Vec::from_iter(gaps.unchecked);
     let document = &mut checks.document;
+    let unreached: Vec<(String, String)> =
+        gaps.unreached.iter().map(|place| (place.label.clone(), closing_sample(place))).collect();
+    document.set_unreached(&unreached);
     document.add_to_list(
         "undecided",
         "Learned: a loss could hide here. Add a check, or move the entry to `unchecked`.",
@@ -165,6 +165,11 @@ fn finish(
         ways: checks.ways,
         undecided,
         uncovered,
+        unreached: gaps
+            .unreached
+            .iter()
+            .map(|place| format!("{}. {}", place.describe(), closing_sample(place)))
+            .collect(),
         findings,
         warnings,
     }

@@ -94,7 +94,8 @@ pub fn written_fields<'a>(link: &Link<'a>, before: &Inventory) -> Vec<&'a str> {
 pub fn initial_row<'a>(link: &Link<'_>, row: &Entry, before: &'a Inventory) -> Option<&'a Entry> {
     let (to, reader) = link.ends[1];
     let place = before.places.iter().find(|it| to.has_rows() && it.kind == to.place.kind)?;
-    place.entries.iter().find(|it| reader.read(it) == reader.read(row))
+    let ids = reader.read(row);
+    place.entries.iter().find(|it| !ids.is_empty() && reader.read(it).first() == ids.first())
 }
 
 /// The rules that hold in the first run, and also at the end of the longer one, whose way is `later`.

@@ -111,7 +111,30 @@ pub fn exclusions(plan: &Plan, ways: &[Way<'_>], inventory: &Inventory) -> BTree
     exclusions
 }
 
+fn sent_by<'a>(producer: &str, place: &'a Place) -> impl Iterator<Item = &'a Entry> {
+    place.entries.iter().filter(move |entry| entry.sender.as_ref().is_some_and(|sender| sender.producer == producer))
+}
+
+/// The messages of each input. Those of one history are one input.
+fn by_thing<'a>(messages: impl Iterator<Item = &'a Entry>) -> Vec<Vec<&'a Entry>> {
+    let thing_of = |entry: &'a Entry| entry.sender.as_ref()?.thing.as_ref();
+    let mut inputs: Vec<Vec<&Entry>> = Vec::new();
+    for message in messages {
+        match inputs.iter_mut().find(|input| thing_of(message).is_some() && thing_of(input[0]) == thing_of(message)) {
+            Some(history) => history.push(message),
+            None => inputs.push(vec![message]),
+        }
+    }
+    inputs
+}
+
 impl Stop<'_> {
+    /// The number of the place's items that belong to no input of this way.
+    pub fn other_traffic(&self) -> usize {
+        let is_own = |entry: &Entry| self.entries.iter().flatten().any(|own| std::ptr::eq(*own, entry));
+        self.place.entries.iter().filter(|entry| !is_own(entry)).count()
+    }
+
     pub fn has_rows(&self) -> bool {
         matches!(self.place.kind, PlaceKind::Rows(..))
     }
@@ -134,14 +157,12 @@ impl<'a> Way<'a> {
         let of_kind = |kind| inventory.places.iter().filter(move |place| place.kind == kind);
         let callers =
             plan.callers.iter().map(|it| (&it.name, of_kind(PlaceKind::Facts).find(|place| place.name == it.fact)));
-        // The inputs of an exchange are in the first queue that gets a message.
-        let first_time =
-            |place: &&Place| place.entries.iter().map(|it| it.at).find(|at| *at >= start).unwrap_or(u64::MAX);
-        let producers =
-            plan.producers.iter().map(|it| match it.publisher.as_ref().filter(|it| !it.exchange.is_empty()) {
-                Some(_) => (&it.name, of_kind(PlaceKind::Messages).min_by_key(first_time)),
-                None => (&it.name, of_kind(PlaceKind::Messages).find(|place| place.name == it.topic)),
-            });
+        // An exchange may route the inputs to several queues.
+        let first_input = |name: &str| {
+            let times = of_kind(PlaceKind::Messages).filter_map(|place| Some((sent_by(name, place).next()?.at, place)));
+            times.min_by_key(|(at, _)| *at).map(|(_, place)| place)
+        };
+        let producers = plan.producers.iter().map(|producer| (&producer.name, first_input(&producer.name)));
         let sources = Vec::from_iter(callers.chain(producers).filter_map(|(name, place)| Some((name, place?))));
         let others = Vec::from_iter(
             inventory.places.iter().filter(|place| !sources.iter().any(|it| std::ptr::eq(it.1, *place))),
@@ -149,7 +170,10 @@ impl<'a> Way<'a> {
         let steps = &inventory.steps[inventory.steps.partition_point(|step| step.at < start)..];
         let has_partitions = crate::destinations::has_topics(plan);
         let follow = |(name, place): (&String, &'a Place)| {
-            let inputs = Vec::from_iter(place.entries.iter().filter(|it| it.at >= start).map(|it| vec![it]));
+            let inputs = match place.kind {
+                PlaceKind::Messages => by_thing(sent_by(name, place)),
+                _ => place.entries.iter().filter(|it| it.at >= start).map(|it| vec![it]).collect(),
+            };
             let mut way = Way {
                 source: name.clone(),
                 stops: Vec::new(),
@@ -271,6 +295,11 @@ impl<'a> Way<'a> {
         self.stops[0].entries.len()
     }
 
+    /// Whether an input has several messages.
+    pub fn has_histories(&self) -> bool {
+        self.stops[0].count() != Some(1)
+    }
+
     pub fn has_destination(&self) -> bool {
         !self.totals.is_empty() || self.stops[1..].iter().any(|stop| stop.exclusion.is_none())
     }
@@ -293,7 +322,7 @@ impl<'a> Way<'a> {
     pub fn sustainable_rate(&self) -> String {
         let last = self.input_count() - 1;
         let [first_done, last_done] = [0, last].map(|input| self.writes_of(input).last().map_or(0, |step| step.at));
-        let spacing = last_done.saturating_sub(first_done) / last as u64;
+        let spacing = last_done.saturating_sub(first_done) / self.stops[0].entries[1..].concat().len() as u64;
         let has_fallen_behind = first_done > 0 && spacing > INTERVAL.nanos() * 5 / 4;
         if has_fallen_behind { format!("{}/m", (30_000_000_000 / spacing).max(1)) } else { "1/s".to_owned() }
     }

@@ -40,6 +40,7 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
         host_name: node.name.to_string(),
         hosts: run.directory().hosts.clone(),
         seed: host.entropy("program").below(u64::MAX),
+        has_other_random_bytes: plan.learning == Some(plan::Learning::OtherRandomNumbers),
         spin_limit: spin_limit(if plan.server(&program.service).is_some() { SERVER_SPIN_LIMIT } else { SPIN_LIMIT })?,
     };
     if let Some(container) = &node.container {

@@ -252,6 +252,8 @@ pub struct ProgramResults {
     pub log: ProgramLog,
     /// `None` unless the plan has `learning`. The failure that has ended the run is among its problems.
     pub inventory: Option<Inventory>,
+    /// The subscriptions without a message, and the declared outputs without a write.
+    pub unreached: Vec<flows::Unreached>,
     /// The provisional queue that a program declared differently. The run must be repeated without it.
     pub conflicting_queue: Option<String>,
     /// `None` unless the run has reached the moment of an inspection.
@@ -270,6 +272,7 @@ impl ProgramResults {
         inventory.problems.extend(recording.abort.iter().map(|abort| (String::new(), abort.message())));
         let conflicting_queue = run.programs().conflicting_queue.take();
         let inspected = run.programs().inspector.result.take();
-        ProgramResults { log, inventory: plan.learning.map(|_| inventory), conflicting_queue, inspected }
+        let unreached = std::mem::take(&mut inventory.unreached);
+        ProgramResults { log, inventory: plan.learning.map(|_| inventory), unreached, conflicting_queue, inspected }
     }
 }

@@ -23,6 +23,8 @@ pub struct Options {
     pub hosts: Vec<String>,
     /// Decides the order of threads and all random bytes.
     pub seed: u64,
+    /// Gives the program other random bytes, with the same order of threads.
+    pub has_other_random_bytes: bool,
     /// The CPU time after which a thread that neither waits nor reads the clock is [`Error::Spins`](crate::Error::Spins).
     pub spin_limit: Duration,
 }

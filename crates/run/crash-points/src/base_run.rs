@@ -80,7 +80,12 @@ impl BaseRun {
         let is_work = matches!(kind.role, StepRole::Write | StepRole::Commit | StepRole::Acknowledge);
         // Equal inputs differ in their order of steps only by a race between threads.
         let has_kinds = self.plan.input_sources().count() != 1
-            || self.plan.producers.iter().flat_map(|it| &it.input).any(|it| it.samples.len() > 1);
+            || self
+                .plan
+                .producers
+                .iter()
+                .flat_map(|it| &it.input)
+                .any(|it| it.samples.len() > 1 || it.history_messages() > 1);
         if !is_work || !has_kinds || self.load != Load::Single || !self.plan.faults.is_empty() {
             return Vec::new();
         }

@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use outcome::{CheckKind, CheckRecord, Conclusion};
 use plan::{Duration, Plan};
-use results::crash_points::{Cell, FailedTrial, Failure, Load, Obstacle, Outcome, Row};
+use results::crash_points::{Cell, FailedTrial, Failure, InputCheck, Load, Obstacle, Outcome, Row};
 use runner::error::CliError;
 use runner::programs::CAUSES_OF_DIFFERENCE;
 use runner::programs::files::{self, Hashes};
@@ -20,7 +20,7 @@ use crate::cost::Cost;
 use crate::explore::{Executor, Search};
 use crate::faults::is_delivery;
 use crate::plans;
-use crate::runs::{ODD_INPUTS_LABEL, Run};
+use crate::runs::Run;
 
 const INPUTS_BEFORE_RESTART: usize = 4;
 
@@ -88,6 +88,7 @@ impl Search<'_> {
         if table.obstacle.is_some() {
             return Ok(None);
         }
+        crate::unreached::add(table, &single, &runs);
         if runs.len() == 1 {
             table.not_tried.push("a backlog: only programs produce the inputs".into());
         }
@@ -148,38 +149,40 @@ impl Search<'_> {
         Ok(())
     }
 
-    pub(super) fn try_odd_inputs(&mut self, executor: &mut Executor<'_>, base_runs: &BaseRuns) -> Result<(), CliError> {
-        let plan = plans::with_odd_inputs(&base_runs.as_written[0].plan);
-        self.try_other_inputs(executor, plan, ("odd", ODD_INPUTS_LABEL), None)
-    }
-
-    pub(super) fn try_many_inputs(
+    /// Makes a run that has no fault, but other inputs, if the scenario asks for it and it is selected.
+    pub(super) fn try_inputs(
         &mut self,
         executor: &mut Executor<'_>,
         base_runs: &BaseRuns,
-    ) -> Result<(), CliError> {
-        let plan = plans::with_many_inputs(&base_runs.as_written[0].plan, &self.runs.plan);
-        self.try_other_inputs(executor, plan, ("many", "many-inputs"), Some("`max_growth` asks for this run"))
-    }
-
-    /// Makes a run that has no fault, but inputs of another `kind`. Like the other whole runs, it is selected by the failure `late`.
-    fn try_other_inputs(
-        &mut self,
-        executor: &mut Executor<'_>,
-        plan: Option<Plan>,
-        (kind, label): (&str, &str),
-        help: Option<&str>,
+        check: InputCheck,
     ) -> Result<(), CliError> {
         let filter = &self.runs.options.filter;
-        let Some(plan) = plan.filter(|_| filter.has_failure(Failure::Late) && filter.step.is_empty()) else {
+        if !filter.has_check(check) {
+            return Ok(());
+        }
+        let base = &base_runs.as_written[0].plan;
+        let (plan, help) = match check {
+            InputCheck::OddInputs => (plans::with_odd_inputs(base), None),
+            InputCheck::ManyInputs => {
+                (plans::with_many_inputs(base, &self.runs.plan), Some("`max_growth` asks for this run"))
+            }
+        };
+        let is_named = filter.check.contains(&check);
+        let Some(plan) = plan else {
+            if is_named && filter.earlier.is_empty() {
+                let reason = format!("--check {} needs `{}` in [expect]", check.slug(), check.key());
+                self.table.checks.add(CheckRecord::held(CheckKind::Sweep, check.subject()).not_checked(reason));
+            }
             return Ok(());
         };
-        let subject = format!("{kind} inputs");
-        let cell = (other_inputs_row(&plan, kind), Failure::Error);
-        let (jobs, problem) = ([(plan, Load::Single)], format!("the scenario does not pass with {subject}"));
-        let Some(runs) = self.run_all(executor, &jobs, label)? else { return Ok(()) };
-        if self.require_pass(&jobs, &runs, cell, subject, &problem, help) == WholeRun::Failed {
-            self.runs.options.limits.on_failure();
+        let cell = (other_inputs_row(&plan, check), Failure::Error);
+        let problem = format!("the scenario does not pass with {}", check.subject());
+        let jobs = [(plan, Load::Single)];
+        let Some(runs) = self.run_all(executor, &jobs, check.slug())? else { return Ok(()) };
+        match self.require_pass(&jobs, &runs, cell, check.subject(), &problem, help) {
+            WholeRun::Passed if is_named => self.table.passed_checks.push(check),
+            WholeRun::Failed => self.runs.options.limits.on_failure(),
+            _ => {}
         }
         Ok(())
     }
@@ -312,10 +315,10 @@ impl Search<'_> {
     }
 }
 
-/// The row of the run with inputs of another `kind`.
-pub(crate) fn other_inputs_row(plan: &Plan, kind: &str) -> Row {
+/// The row of a check that has failed.
+pub(crate) fn other_inputs_row(plan: &Plan, check: InputCheck) -> Row {
     let program = plan.programs().next().expect("crash points need a program");
-    whole_run(&program.service, &format!("{kind} inputs without a fault"))
+    whole_run(&program.service, &check.step())
 }
 
 fn whole_run(service: &str, description: &str) -> Row {

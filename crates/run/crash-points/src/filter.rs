@@ -1,15 +1,18 @@
-//! Selects the cells that `--quick`, `--service`, `--step` and `--failure` name, or that have failed before.
+//! Selects the cells that `--quick`, `--service`, `--step` and `--failure` name, the checks that `--check` names, or those that have
+//! failed before.
 
 use std::collections::BTreeSet;
 
-use results::crash_points::{Failure, Row, Table};
+use results::crash_points::{Failure, InputCheck, Row, Table};
 
-/// The options that limit a table. An empty list selects everything.
+/// The options that limit a table. An empty list selects everything, except that checks alone select no cell.
 #[derive(Clone, Default, Debug)]
 pub struct Filter {
     pub service: Vec<String>,
     pub step: Vec<String>,
     pub failure: Vec<Failure>,
+    /// The checks without faults that are selected by name.
+    pub check: Vec<InputCheck>,
     /// Whether only the likeliest of the selected cells are tried.
     pub is_quick: bool,
     /// With `--failed`: the tables of the earlier sweep.
@@ -19,12 +22,20 @@ pub struct Filter {
 impl Filter {
     /// Selects the cells that have failed in these tables.
     pub fn of_failed_cells(earlier: Vec<Table>) -> Filter {
-        let failed = || earlier.iter().flat_map(Table::cells).filter(|(.., cell)| cell.failed.is_some());
+        let all_failed = || earlier.iter().flat_map(Table::cells).filter(|(.., cell)| cell.failed.is_some());
+        let check: BTreeSet<InputCheck> = all_failed().filter_map(|(row, ..)| InputCheck::of_row(row)).collect();
+        let failed = || all_failed().filter(|(row, ..)| InputCheck::of_row(row).is_none());
         let service: BTreeSet<String> = failed().map(|(row, ..)| row.service.clone()).collect();
         // The runs with a restart and with a second instance are made for `late`.
         let failure: BTreeSet<Failure> =
             failed().map(|(row, it, _)| if row.is_whole_run { Failure::Late } else { it }).collect();
-        Filter { service: Vec::from_iter(service), failure: Vec::from_iter(failure), earlier, ..Filter::default() }
+        Filter {
+            service: Vec::from_iter(service),
+            failure: Vec::from_iter(failure),
+            check: Vec::from_iter(check),
+            earlier,
+            ..Filter::default()
+        }
     }
 
     pub fn has_cell(&self, row: &Row, failure: Failure) -> bool {
@@ -33,7 +44,8 @@ impl Filter {
             earlier.is_same(row) && it == failure
                 || earlier.service == row.service && (earlier.is_whole_run || earlier.after.is_some())
         };
-        let mut failed = self.earlier.iter().flat_map(Table::cells).filter(|(.., cell)| cell.failed.is_some());
+        let cells = self.earlier.iter().flat_map(Table::cells);
+        let mut failed = cells.filter(|(row, _, cell)| cell.failed.is_some() && InputCheck::of_row(row).is_none());
         self.has_failure(failure) && (self.earlier.is_empty() || failed.any(is_meant))
     }
 
@@ -58,7 +70,13 @@ impl Filter {
     }
 
     pub fn has_failure(&self, failure: Failure) -> bool {
-        self.failure.is_empty() || self.failure.contains(&failure)
+        (self.failure.is_empty() && self.check.is_empty()) || self.failure.contains(&failure)
+    }
+
+    /// `--failure late` includes the checks too, as it did before they had names.
+    pub fn has_check(&self, check: InputCheck) -> bool {
+        self.check.contains(&check)
+            || (self.earlier.is_empty() && self.step.is_empty() && self.has_failure(Failure::Late))
     }
 
     /// The first value of `--step` that none of the rows has.
@@ -72,7 +90,8 @@ impl Filter {
             return "--failed".to_owned();
         }
         let failures: Vec<String> = self.failure.iter().map(|it| it.slug()).collect();
-        let options = [("service", &self.service), ("step", &self.step), ("failure", &failures)];
+        let checks: Vec<String> = self.check.iter().map(|it| it.slug().to_owned()).collect();
+        let options = [("service", &self.service), ("step", &self.step), ("failure", &failures), ("check", &checks)];
         let words = options
             .iter()
             .flat_map(|(name, values)| values.iter().map(move |it| format!("--{name} {}", runner::shell_quote(it))));

@@ -1,7 +1,7 @@
 //! Tries each failure at each recorded step. The likeliest cells come first, and a recording is made only when cells need it.
 
 use outcome::Conclusion;
-use results::crash_points::{Cell, Failure, Obstacle, Outcome};
+use results::crash_points::{Cell, Failure, InputCheck, Obstacle, Outcome};
 use runner::error::CliError;
 
 use crate::base_run::{BaseRun, row_of};
@@ -39,8 +39,9 @@ impl Search<'_> {
         if self.has_ended_early() {
             return Ok(());
         }
-        self.try_odd_inputs(executor, &base_runs)?;
-        self.try_many_inputs(executor, &base_runs)?;
+        for check in InputCheck::ALL {
+            self.try_inputs(executor, &base_runs, check)?;
+        }
         self.record_restarts_and_second_instances(executor, &mut base_runs)?;
 
         let cells = self.add_rows(&base_runs);
@@ -73,7 +74,7 @@ impl Search<'_> {
             self.table.rows[cell.row].cells.remove(&cell.failure);
         }
         if self.table.obstacle.is_none() && !self.has_ended_early() {
-            self.try_odd_inputs(executor, base_runs)?;
+            self.try_inputs(executor, base_runs, InputCheck::OddInputs)?;
         }
         let warning = libraries::describe_changes(self.runs.options.out, &self.table)?;
         self.table.warnings.extend(warning);

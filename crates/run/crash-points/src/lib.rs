@@ -27,6 +27,7 @@ mod schedule;
 mod selection;
 pub mod store;
 mod trial;
+mod unreached;
 mod unrefusable;
 
 pub use self::explore::Search;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use outcome::Conclusion;
 use plan::Plan;
 use results::Key;
-use results::crash_points::{Accepted, FailedTrial, Failure, Load, Outcome, Row};
+use results::crash_points::{Accepted, FailedTrial, Failure, InputCheck, Load, Outcome, Row};
 use runner::directory::{Draft, Location, source_of};
 use runner::error::CliError;
 use runner::resume::{key_of, key_of_plan};
@@ -25,8 +25,6 @@ use crate::journal::{CellResult, Recovery};
 
 /// The length at which the step in the name of a run's folder is cut.
 const MAX_SLUG_LENGTH: usize = 40;
-/// The label of the run with odd inputs.
-pub const ODD_INPUTS_LABEL: &str = "odd-inputs";
 
 /// The limits and the folder of a crash-point sweep.
 pub struct Options<'a> {
@@ -164,7 +162,7 @@ impl Runs<'_> {
         if job.is_tentative && report.has_timed_out() {
             return Ok(Run { report, directory: None });
         }
-        if label == ODD_INPUTS_LABEL && self.is_new_with_odd_inputs(&report) {
+        if label == InputCheck::OddInputs.slug() && self.is_new_with_odd_inputs(&report) {
             fixes::find_inputs(worker, &job, &mut report);
         }
         let draft = draft.into_inner().expect("the lock is not poisoned");
@@ -183,7 +181,7 @@ impl Runs<'_> {
 
     /// Whether the run with odd inputs has a violation that is not accepted.
     fn is_new_with_odd_inputs(&self, report: &Report) -> bool {
-        let (row, record) = (other_inputs_row(&self.plan, "odd"), &report.outcome.record);
+        let (row, record) = (other_inputs_row(&self.plan, InputCheck::OddInputs), &report.outcome.record);
         if record.conclusion() != Conclusion::Fail {
             return false;
         }

@@ -40,6 +40,9 @@ pub struct Outcome {
     pub consulted_flaws: Vec<String>,
     /// `None` unless the plan has `learning`.
     pub inventory: Option<flows::inventory::Inventory>,
+    /// The subscriptions without a message, and the declared outputs without a write. Only a run with programs and flows has any.
+    #[serde(default)]
+    pub unreached: Vec<flows::Unreached>,
     /// `None` unless the run has reached the moment of its request's inspection.
     pub inspected: Option<stacks::Inspected>,
     /// The inputs that `phases.odd_inputs` can change, in the order of time.

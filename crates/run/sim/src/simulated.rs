@@ -50,9 +50,18 @@ pub fn attempt(written: &Plan, request: &RunRequest, retries: &[Retry]) -> Resul
         if original.is_some() {
             warnings.extend(original::allowances::of_unknown_causes(plan, &outcome.record.violations));
         }
-        let ProgramResults { log: programs, inventory, inspected, .. } = programs;
+        let ProgramResults { log: programs, inventory, unreached, inspected, .. } = programs;
         let consulted_flaws = consulted_flaws.into_iter().map(str::to_owned).collect();
-        Outcome { programs, consulted_flaws, warnings, retries: retries.to_vec(), inventory, inspected, ..outcome }
+        Outcome {
+            programs,
+            consulted_flaws,
+            warnings,
+            retries: retries.to_vec(),
+            inventory,
+            unreached,
+            inspected,
+            ..outcome
+        }
     });
     Ok(match attempt {
         Attempt::Break(outcome) if is_shortened && outcome.record.conclusion() != Conclusion::Pass => {

@@ -6,8 +6,11 @@ use plan::matching::{Field, Part};
 use crate::ids::{IdReader, LINE, split_batch};
 use crate::item::Item;
 
-/// Splits the batches whose items have the field that a flow compares. Any other `by` reads a body as a whole.
+/// Splits the batches whose items have the field that a flow compares. A search splits all, and any other `by` reads a body as a whole.
 pub fn split_for(part: Part, items: &mut Vec<Item>) {
+    if part == Part::ANYWHERE {
+        *items = items.iter().flat_map(items_of).collect();
+    }
     let Field::Content(FlowKey::Field(path)) = &part.field else { return };
     if path[0] == Field::EACH || path[0].parse::<usize>().is_ok() {
         return;

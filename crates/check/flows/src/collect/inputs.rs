@@ -7,7 +7,7 @@ use plan::Flow;
 
 use super::ends::end;
 use super::run::{FinishedRun, Side};
-use super::{copies, rows};
+use super::{copies, rows, sent};
 use crate::ids::{IdReader, Selection};
 use crate::item::{End, Progress};
 
@@ -16,6 +16,7 @@ pub fn inputs(run: &FinishedRun<'_>, flow: &Flow) -> End {
     let reader = IdReader::new(flow.part(0));
     let mut inputs = end(run, flow, &flow.from, Side::Input);
     copies::remove_from_inputs(run, &mut inputs.items, &reader);
+    sent::set_other_traffic_aside(run, flow, &mut inputs);
     if run.is_query(&flow.from) {
         rows::add_origins(run, &flow.from, &mut inputs.items, &mut Vec::new());
         // Without a flow that fills the table, the rows of `init` are the work that the scenario gives its services.
@@ -41,9 +42,11 @@ fn make_uncertain_optional(inputs: &mut End, flow: &Flow) {
     }
 }
 
-/// The ids of the inputs that other flows lead to one of this flow's destinations.
-pub fn other_inputs(run: &FinishedRun<'_>, flow: &Flow) -> BTreeSet<Bytes> {
-    let mut ids = BTreeSet::new();
+/// The ids of this flow's other traffic, and those of the inputs that other flows lead to one of its destinations.
+pub fn other_inputs(run: &FinishedRun<'_>, flow: &Flow, own: &End) -> BTreeSet<Bytes> {
+    let reader = IdReader::new(flow.part(0));
+    let mut ids: BTreeSet<Bytes> =
+        own.other_traffic.iter().flat_map(|item| reader.ids(item).unwrap_or_default()).collect();
     for other in &run.plan.expect.flows {
         if other.from == flow.from && other.filters == flow.filters {
             continue;
@@ -53,9 +56,10 @@ pub fn other_inputs(run: &FinishedRun<'_>, flow: &Flow) -> BTreeSet<Bytes> {
         let reads_same_part = flow.part(1 + ours) == other.part(1 + theirs);
         let reader = IdReader::new(if reads_same_part { other.part(0) } else { flow.part(0) });
         let selection = Selection::new(&other.filters);
-        for input in inputs(run, other).items {
-            if selection.selects(&input) == Ok(true) {
-                ids.extend(reader.ids(&input).unwrap_or_default());
+        let End { items, other_traffic, .. } = inputs(run, other);
+        for input in items.iter().chain(&other_traffic) {
+            if selection.selects(input) == Ok(true) {
+                ids.extend(reader.ids(input).unwrap_or_default());
             }
         }
     }

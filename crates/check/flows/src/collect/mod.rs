@@ -9,6 +9,7 @@ mod odd;
 mod requests;
 mod rows;
 mod run;
+mod sent;
 mod sources;
 mod workers;
 
@@ -17,5 +18,6 @@ pub use self::ends::{end, ends, outputs};
 pub use self::inputs::{inputs, other_inputs};
 pub use self::odd::{OddInputs, odd_input_steps};
 pub use self::run::{FinishedRun, Side};
+pub use self::sent::{history_position, sent_messages};
 pub use self::sources::{SourceInput, decoded, source_inputs, without_response};
 pub use self::workers::workers;

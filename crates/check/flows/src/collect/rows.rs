@@ -17,7 +17,7 @@ pub fn add_origins(run: &FinishedRun<'_>, query: &FlowEnd, rows: &mut [Item], vi
     for flow in &run.plan.expect.flows {
         let Some(index) = flow.destinations().position(|to| to == query) else { continue };
         let origins = first_arrivals(run, flow, visited);
-        let reader = IdReader::new(flow.part(1 + index));
+        let reader = IdReader::of_outputs(flow.part(1 + index), origins.keys());
         for row in rows.iter_mut() {
             let origin = reader.ids(row).unwrap_or_default().iter().find_map(|id| origins.get(id));
             if let Some(origin) = origin

@@ -1,18 +1,20 @@
 //! Collects the inputs that the built-in producers and the callers have sent.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use judge::service_of;
 use plan::FlowEnd;
+use plan::input::HistoryPosition;
 use serde::{Deserialize, Serialize};
 
 use super::ends::decode_values;
 use super::requests;
 use super::run::FinishedRun;
+use super::sent::{history_position, sent_messages};
 use crate::ids::{FlatFields, flatten};
 use crate::item::{Item, Progress};
 
-/// One input of the application, however often it was sent or routed.
+/// One input of the application, however often it was sent or routed. A history is one input.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SourceInput {
     /// The name of the producer or the caller.
@@ -26,23 +28,33 @@ pub struct SourceInput {
 /// The inputs in the order of time, each with its first item.
 pub fn source_inputs(run: &FinishedRun<'_>) -> Vec<(SourceInput, Item)> {
     let mut items = Vec::new();
-    for message in &run.all_messages {
-        let service = service_of(message.writer);
-        if run.plan.input_sources().any(|source| source == service) {
-            items.push((service, decoded(run, &message.item)));
+    let mut later_messages: BTreeMap<_, FlatFields> = BTreeMap::new();
+    for message in sent_messages(run) {
+        let item = decoded(run, &message.item);
+        match history_position(&item) {
+            Some(HistoryPosition { thing, index: index @ 1.., .. }) => {
+                let fields =
+                    flatten(&item).into_iter().map(|(name, value)| (format!("{name} of message {}", index + 1), value));
+                later_messages.entry((message.writer, thing)).or_default().extend(fields);
+            }
+            _ => items.push((message.writer, item)),
         }
     }
     for caller in &run.plan.callers {
         let requests = requests::items(run, &caller.fact).into_iter();
-        let own = requests.filter(|request| request.location.node().map(service_of) == Some(caller.name.as_str()));
-        items.extend(own.map(|request| (caller.name.as_str(), request)));
+        let with_nodes = requests.filter_map(|request| Some((request.location.node()?, request)));
+        items.extend(with_nodes.filter(|(node, _)| service_of(*node) == caller.name));
     }
     sorted::sort_by_key(&mut items, |(_, item)| item.stored);
 
     let mut seen = BTreeSet::new();
     let mut inputs = Vec::new();
-    for (source, item) in items {
-        let fields = flatten(&item);
+    for (node, item) in items {
+        let source = service_of(node);
+        let mut fields = flatten(&item);
+        if let Some(later) = history_position(&item).and_then(|position| later_messages.get(&(node, position.thing))) {
+            fields.extend(later.clone());
+        }
         // Requests without an id of their own are told apart by their responses.
         let identity = if has_ids(run, source) { without_response(&fields) } else { fields.clone() };
         if seen.insert((source, identity)) {

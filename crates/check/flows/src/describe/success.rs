@@ -51,6 +51,7 @@ fn uncompared(matching: &Matching<'_>) -> Vec<String> {
         (repeats, "more input", "repeated or unconfirmed"),
         (requests, "more request", "with an unknown outcome"),
         (matching.excluded.len(), "more input", "excluded by `where`"),
+        (uncounted.other_traffic, "more input", "excluded by `sent_by`"),
         (rows, "more row", "from `init`"),
         (uncounted.refused.len(), "more request", "refused by a stub"),
         (ids_by_count, "id", "matched only by count with attempts that got no response"),

@@ -5,7 +5,7 @@ use plan::{FlowEnd, FlowKey, Times};
 
 use super::description::Description;
 use super::phrases::{count, labelled, quote, stored, verb};
-use crate::ids::NoId;
+use crate::ids::{IdSearch, NoId};
 use crate::item::{Item, Location, Progress};
 use crate::matching::{Entry, Unmatched, best_by};
 
@@ -16,6 +16,12 @@ pub fn obstacle(description: &Description<'_>) -> Option<String> {
     if description.input_count() == 0 {
         return Some(no_inputs(description));
     }
+    if let Some(id) = unsearchable_id(description) {
+        return Some(format!(
+            "an output may have {} by chance, since it is short or a time. Give the inputs longer ids, or add `to` to `by`",
+            labelled(&flow.part(0), id)
+        ));
+    }
     if flow.times == Times::AtMostOnce && description.output_count() == 0 {
         return Some(format!("{} has no outputs, so none could be repeated", flow.join_destinations(" or ")));
     }
@@ -24,6 +30,15 @@ pub fn obstacle(description: &Description<'_>) -> Option<String> {
         return no_match(description);
     }
     None
+}
+
+/// The first id that a flow cannot search its outputs for.
+fn unsearchable_id<'d>(description: &Description<'d>) -> Option<&'d [u8]> {
+    if description.flow.part(1) != Part::ANYWHERE {
+        return None;
+    }
+    let mut ids = description.matching.comparison.groups.keys();
+    ids.find(|id| !IdSearch::is_possible(&String::from_utf8_lossy(id))).map(|id| &id[..])
 }
 
 fn no_inputs(description: &Description<'_>) -> String {
@@ -85,6 +100,9 @@ pub fn ambiguity(description: &Description<'_>) -> Option<String> {
 /// Explains that some of the `total` items of one end lack the part that the flow compares, if any do.
 pub fn no_id(description: &Description<'_>, items: &[(Entry<'_>, NoId)], total: usize, noun: &str) -> Option<String> {
     let ((item, reader), reason) = items.first()?;
+    if unsearchable_id(description).is_some() {
+        return None;
+    }
     let Part { field, pattern } = &reader.part;
     let value = quote(item.value.as_deref().unwrap_or_default());
     let problem = match reason {
@@ -97,6 +115,7 @@ pub fn no_id(description: &Description<'_>, items: &[(Entry<'_>, NoId)], total: 
         NoId::NotJson => format!("is not JSON: {value}"),
         NoId::NoField => format!("has no field `{field}`: {value}"),
         NoId::NoResponse | NoId::NoHeader | NoId::NoSegment => format!("has no {field}"),
+        NoId::NoMatch if reader.part == Part::ANYWHERE => format!("has the id of no input: {value}"),
         NoId::NoMatch => format!("has no `{}` in `{field}`: {value}", pattern.as_deref().unwrap_or_default()),
     };
     let affected = items.len();

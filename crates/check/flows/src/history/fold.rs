@@ -40,6 +40,10 @@ pub struct History {
     pub(crate) connections: Connections,
     /// The time at which each node last sent a message or a record, in nanoseconds.
     pub(crate) last_sent: Map<Name, u64>,
+    /// The topics and queues with a subscription before the final read.
+    pub(crate) subscribed: Set<Name>,
+    /// Those from which a client has got a message before the final read.
+    pub(crate) delivered: Set<Name>,
     /// Whether a process of an original broker has started.
     has_original: bool,
     /// The highest commits, by group.
@@ -78,6 +82,20 @@ pub struct Stop {
 }
 
 impl History {
+    fn observe_readers(&mut self, kind: &EventKind) {
+        match kind {
+            EventKind::SubscriptionStarted { queue, .. } => _ = self.subscribed.insert(*queue),
+            EventKind::MemberAssigned { partitions, .. } | EventKind::TargetAssigned { partitions, .. } => {
+                self.subscribed.extend(partitions.iter().map(|partition| partition.topic));
+            }
+            EventKind::MessageReceived { queue, .. } => _ = self.delivered.insert(*queue),
+            EventKind::Served { partition, .. } | EventKind::ShareRecordReceived { partition, .. } => {
+                self.delivered.insert(partition.topic);
+            }
+            _ => {}
+        }
+    }
+
     /// Folds in an event.
     pub fn observe(&mut self, event: &Event) {
         let stamp = Stamp::of(event);
@@ -85,6 +103,7 @@ impl History {
         self.activity.observe(event);
         if self.verify.is_none() {
             self.connections.observe(event);
+            self.observe_readers(&event.kind);
         }
         match event.kind {
             EventKind::FaultBegan { fault: id, kind, target } => {

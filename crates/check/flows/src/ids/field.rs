@@ -59,7 +59,7 @@ pub fn texts(item: &Item, field: &Field) -> Result<Vec<Option<Text>>, NoId> {
     }
     let text = match field {
         Field::Content(FlowKey::Key) => item.key.clone().ok_or(NoId::NoKey)?,
-        Field::Content(FlowKey::Value) => item.value.clone().ok_or(NoId::NoValue)?,
+        Field::Content(FlowKey::Value) | Field::Anywhere => item.value.clone().ok_or(NoId::NoValue)?,
         Field::Content(FlowKey::Field(path)) => return json_texts(item, path),
         Field::Header(name) => header(item, name).ok_or(NoId::NoHeader)?,
         Field::Segment(position) => segment(item, *position).ok_or(NoId::NoSegment)?,

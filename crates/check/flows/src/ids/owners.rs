@@ -39,12 +39,24 @@ pub enum Piece<'a> {
 }
 
 impl Owners {
+    /// Exactly these values, each as that of the input with its index.
+    pub fn of_values(values: &[String]) -> Owners {
+        let mut owners = Owners::default();
+        values.iter().enumerate().for_each(|(input, value)| owners.insert(input, value));
+        owners
+    }
+
+    /// Whether a value is neither a time, nor so short that a text may have it by chance.
+    pub fn can_recognise(value: &str) -> bool {
+        let is_number = value.parse::<f64>().is_ok();
+        let min_length = if is_number { MIN_NUMBER_DIGITS } else { MIN_TEXT_BYTES };
+        (min_length..=MAX_VALUE_BYTES).contains(&value.len()) && !TIME.is_match(value)
+    }
+
     /// Adds a value that no other input should have, unless it is too short to be recognised. Its long number is added too, since
     /// services change the letter case and the prefixes of ids.
     pub fn add(&mut self, input: usize, value: &str) {
-        let is_number = value.parse::<f64>().is_ok();
-        let min_length = if is_number { MIN_NUMBER_DIGITS } else { MIN_TEXT_BYTES };
-        if !(min_length..=MAX_VALUE_BYTES).contains(&value.len()) || TIME.is_match(value) {
+        if !Owners::can_recognise(value) {
             return;
         }
         self.insert(input, value);

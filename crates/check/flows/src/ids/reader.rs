@@ -10,6 +10,7 @@ use regex_lite::Regex;
 
 use super::field::{NoId, Text, compile, is_of_response, texts};
 use super::json::without_trailing_zeros;
+use super::search::IdSearch;
 use crate::item::{End, Item};
 
 /// A [`Part`] with its compiled pattern.
@@ -18,17 +19,34 @@ pub struct IdReader {
     pattern: Option<Regex>,
     /// The ids that an item of the flow has as a number. If they are unknown, each text that may be one is read as one.
     numbers: Option<Arc<BTreeSet<Bytes>>>,
+    /// The ids of the flow's inputs, if the part is [`Part::ANYWHERE`]. Without them, an item's whole value is its id.
+    search: Option<IdSearch>,
 }
 
 impl IdReader {
     /// The reader of a part of a validated plan.
     pub fn new(part: Part) -> IdReader {
-        IdReader { pattern: part.pattern.as_deref().map(compile), part, numbers: None }
+        IdReader { pattern: part.pattern.as_deref().map(compile), part, numbers: None, search: None }
+    }
+
+    /// The reader of the outputs of inputs with these ids.
+    pub(crate) fn of_outputs<'a>(part: Part, ids: impl Iterator<Item = &'a Bytes>) -> IdReader {
+        let mut reader = IdReader::new(part);
+        if reader.part == Part::ANYWHERE {
+            reader.search = Some(IdSearch::new(ids.map(|id| String::from_utf8_lossy(id).into_owned())));
+        }
+        reader
     }
 
     /// The reader of each end of a flow. The text `1.10` is the number 1.1 if an item has that, and otherwise differs from `1.1`.
     pub(crate) fn of_ends(flow: &Flow, inputs: &End, outputs: &[End]) -> Vec<IdReader> {
-        let readers: Vec<IdReader> = (0..=outputs.len()).map(|end| IdReader::new(flow.part(end))).collect();
+        let mut readers = vec![IdReader::new(flow.part(0))];
+        let mut ids = Vec::new();
+        if flow.part(1) == Part::ANYWHERE {
+            let written = inputs.items.iter().flat_map(|input| readers[0].written_ids(input).unwrap_or_default());
+            ids.extend(written.map(|id| id.bytes));
+        }
+        readers.extend((1..=outputs.len()).map(|end| IdReader::of_outputs(flow.part(end), ids.iter())));
         let mut numbers = BTreeSet::new();
         for (end, reader) in std::iter::once(inputs).chain(outputs).zip(&readers) {
             let ids = end.items.iter().flat_map(|item| reader.written_ids(item).unwrap_or_default());
@@ -71,6 +89,10 @@ impl IdReader {
     }
 
     fn written_ids(&self, item: &Item) -> Result<Vec<Text>, NoId> {
+        if let Some(search) = &self.search {
+            let ids: Vec<Text> = search.in_item(item).into_iter().map(|id| Text::new(id.to_owned())).collect();
+            return if ids.is_empty() { Err(NoId::NoMatch) } else { Ok(ids) };
+        }
         let texts: Option<Vec<Text>> = texts(item, &self.part.field)?.into_iter().collect();
         let texts = texts.ok_or(NoId::NoField)?;
         let Some(pattern) = &self.pattern else { return Ok(texts) };

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use plan::FlowKey;
+use plan::input::HistoryPosition;
 use plan::matching::{Field, Part};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -23,6 +24,17 @@ pub struct Entry {
     pub at: u64,
     /// The ids that each value of `by` gives.
     pub fields: BTreeMap<String, Vec<String>>,
+    /// `None` unless a built-in producer has sent the item, and the rest of its history.
+    pub sender: Option<Sender>,
+}
+
+/// The origin of an input that is a message.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Sender {
+    /// The name of the producer.
+    pub producer: String,
+    /// The node and the number of the thing, if the message is a part of its history.
+    pub thing: Option<(String, u64)>,
 }
 
 /// The way in which a path names the elements of an array.
@@ -46,7 +58,7 @@ impl Entry {
                 fields.insert(name, ids.iter().map(|id| String::from_utf8_lossy(id).into_owned()).collect());
             }
         }
-        Entry { at: item.stored.at, fields }
+        Entry { at: item.stored.at, fields, sender: None }
     }
 }
 
@@ -64,7 +76,8 @@ fn candidate_fields(item: &Item) -> Vec<Field> {
     }
     keys.extend(ids::fields(item));
     let mut fields: Vec<Field> = keys.into_iter().take(MAX_FIELDS).map(Field::Content).collect();
-    fields.extend(item.envelope.headers.iter().map(|(name, _)| Field::Header(name.clone())));
+    let headers = item.envelope.headers.iter().filter(|(name, _)| name != HistoryPosition::HEADER);
+    fields.extend(headers.map(|(name, _)| Field::Header(name.clone())));
     if item.envelope.url.is_some() {
         fields.extend((1..=MAX_POSITIONS as i32).map(Field::Segment));
     }

@@ -7,11 +7,12 @@ use serde::{Deserialize, Serialize};
 use steps::{LoggedStep, Role, StepName};
 use trace::Name;
 
-use super::entry::Entry;
+use super::entry::{Entry, Sender};
 use crate::collect::{self, FinishedRun, Side};
 use crate::history::{Activity, Change, ProcessChange};
-use crate::item::Stamp;
+use crate::item::{Location, Stamp};
 use crate::reference::Effects;
+use crate::unreached::Unreached;
 
 /// The number of items above which a place is not searched.
 pub const MAX_ITEMS: usize = 2000;
@@ -25,12 +26,14 @@ pub struct Inventory {
     pub places: Vec<Place>,
     /// The places that could not be read, each with the reason.
     pub unread: Vec<String>,
-    /// The programs' inputs, writes, subscriptions and errors, in the order of time.
+    /// The programs' inputs, reads, writes, subscriptions and errors, in the order of time.
     pub steps: Vec<ProgramStep>,
     /// The first failure of each service that has one.
     pub problems: BTreeMap<String, String>,
     /// The first exit with a failure of each node, with the lines that it had printed last.
     pub exits: Vec<String>,
+    /// The number of times that a program has started again.
+    pub restarts: usize,
     /// The time at which each service first listened, or finished as a job.
     pub started: BTreeMap<String, u64>,
     /// Each service with each port on which other nodes can reach it.
@@ -40,6 +43,9 @@ pub struct Inventory {
     /// The files that programs have written, each with its service, its path and its number of lines.
     #[serde(default)]
     pub written_files: BTreeSet<(String, String, usize)>,
+    /// The places that were left unused. Every plan with programs and flows has them.
+    #[serde(skip)]
+    pub unreached: Vec<Unreached>,
 }
 
 /// A possible end of a flow.
@@ -93,28 +99,35 @@ impl Inventory {
 
     /// Adds these topics or queues, all facts and the steps.
     pub fn add_run(&mut self, run: &FinishedRun<'_>, topics: impl Iterator<Item = Name>) {
-        let inputs = collect::source_inputs(run).into_iter().map(|(_, item)| item.stored).collect();
+        let mut senders = BTreeMap::new();
+        for message in collect::sent_messages(run) {
+            let thing = collect::history_position(&message.item).map(|it| (message.writer.to_string(), it.thing));
+            senders
+                .insert(message.item.position(), Sender { producer: judge::service_of(message.writer).into(), thing });
+        }
         for topic in topics {
-            self.add_end(run, FlowEnd::Messages(topic.to_string()), &inputs);
+            self.add_end(run, FlowEnd::Messages(topic.to_string()), &senders);
         }
         let of_stubs = run.plan.stubs.iter().flat_map(|stub| stub.facts().map(|name| name.to_owned()));
         let facts: sorted::Set<String> = run.facts.iter().map(|fact| fact.what.to_string()).chain(of_stubs).collect();
         for fact in facts {
-            self.add_end(run, FlowEnd::Facts(fact), &inputs);
+            self.add_end(run, FlowEnd::Facts(fact), &senders);
         }
         let acknowledgements = run.steps.steps.iter().filter(|logged| logged.step.role == Role::Acknowledge);
         let acknowledgements: BTreeSet<&str> = acknowledgements.map(|logged| logged.step.name.request_text()).collect();
         let is_listed = |logged: &&LoggedStep| match logged.step.role {
-            Role::Input | Role::Write | Role::Control | Role::Error | Role::Acknowledge => true,
+            Role::Input | Role::Read | Role::Write | Role::Control | Role::Error | Role::Acknowledge => true,
             Role::Response => acknowledgements.contains(logged.step.name.request_text()),
             _ => false,
         };
         self.steps = run.steps.steps.iter().filter(is_listed).map(ProgramStep::of).collect();
         self.exits = describe_exits(run);
+        let restarts = run.history.activity.changes.iter().filter(|change| change.change == Change::Restarted);
+        self.restarts = restarts.filter(|restart| run.plan.program(judge::service_of(restart.node)).is_some()).count();
     }
 
-    /// `inputs` has the stamps of the items of built-in producers and callers.
-    fn add_end(&mut self, run: &FinishedRun<'_>, end: FlowEnd, inputs: &BTreeSet<Stamp>) {
+    /// `senders` has the positions of the messages of built-in producers.
+    fn add_end(&mut self, run: &FinishedRun<'_>, end: FlowEnd, senders: &BTreeMap<(Location, Stamp), Sender>) {
         let flow = Flow::new(end.clone(), end.clone(), FlowKey::Value, Times::AtLeastOnce);
         // An unread message is not an output unless the final read includes its queue.
         let (name, kind, side) = match end {
@@ -122,15 +135,16 @@ impl Inventory {
             FlowEnd::Facts(name) => (name, PlaceKind::Facts, Side::Output),
         };
         // The sample is one input, even if it is a batch.
-        let mut items = Vec::new();
+        let mut entries = Vec::new();
         for item in collect::end(run, &flow, &flow.to, side).items {
-            if inputs.contains(&item.stored) {
-                items.push(item);
+            let sender = senders.get(&item.position()).cloned();
+            if sender.is_some() || matches!(item.location, Location::Request(_)) {
+                entries.push(Entry { sender, ..Entry::of(&item) });
             } else {
-                items.extend(collect::items_of(&item));
+                entries.extend(collect::items_of(&item).iter().map(Entry::of));
             }
         }
-        self.add(name, kind, items.iter().map(Entry::of));
+        self.add(name, kind, entries.into_iter());
     }
 }
 

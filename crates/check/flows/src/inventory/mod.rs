@@ -4,5 +4,5 @@ mod entry;
 mod list;
 pub mod replay;
 
-pub use self::entry::Entry;
+pub use self::entry::{Entry, Sender};
 pub use self::list::{Inventory, MAX_ITEMS, Place, PlaceKind, ProgramStep};

@@ -28,6 +28,8 @@ pub struct Matching<'a> {
 pub struct Uncounted<'a> {
     /// The inputs that count as one with an earlier input.
     pub repeats: usize,
+    /// See [`End::other_traffic`].
+    pub other_traffic: usize,
     /// The rows of a server's `init` among the outputs.
     pub initial_rows: usize,
     /// The requests that stubs refused, with their statuses.
@@ -93,6 +95,7 @@ impl<'a> Matching<'a> {
         let unknown_ids = comparison.groups.iter().filter(|(id, group)| is_unknown(id, group)).count();
         let uncounted = Uncounted {
             repeats,
+            other_traffic: inputs.other_traffic.len(),
             initial_rows,
             refused: refused_requests(outputs, &readers[1..]),
             unknown_ids,

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use plan::Reference;
+
 use super::changes::{Change, Matcher};
 use super::effects::{Effects, Kind};
 use super::masking::{InputEffects, Masked, Rules};
@@ -40,8 +42,8 @@ pub struct Difference {
 /// Compares each input of a run with the one at its position in the reference if that is equal, and otherwise with the first equal one.
 ///
 /// An input without any effect is left to the flows.
-pub fn compare(reference: &Effects, run: &Effects, except: &[String]) -> Compared {
-    let rules = Rules::new(reference, except);
+pub fn compare(reference: &Effects, run: &Effects, settings: &Reference) -> Compared {
+    let rules = Rules::new(reference, settings);
     let expected = rules.assign(reference);
     let found = rules.assign(run);
     let classes: Vec<_> = (0..reference.inputs.len()).map(|input| rules.class_of(reference, input)).collect();

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use plan::Reference;
-use strings::has_any_word;
+use strings::{has_any_word, name_words};
 
 use super::effects::{Effects, Kind};
 use super::masked::{Hidden, MaskedFields, MaskedText};
@@ -16,10 +16,6 @@ use crate::ids::{FlatFields, Owners, Piece, unique_fields};
 const MIN_TOKEN_BYTES: usize = 8;
 /// The number of times that the generated ids in an input's items lead to further items.
 const MAX_LINKS: usize = 3;
-/// The words in the names of fields and places that count the attempts at an input.
-const RETRIES: &str = "attempt try retry redelivered redelivery";
-/// The words that usually say how the work went. In an application whose inputs have a field with such a word, it names data.
-const CIRCUMSTANCES: &str = "error exception worker instance host hostname pid elapsed duration latency took";
 
 /// The rules that both runs of a comparison are read with. They follow from the reference.
 pub struct Rules<'a> {
@@ -61,14 +57,17 @@ struct Owned<'a> {
 }
 
 impl<'a> Rules<'a> {
-    pub fn new(reference: &'a Effects, except: &'a [String]) -> Rules<'a> {
+    pub fn new(reference: &'a Effects, settings: &'a Reference) -> Rules<'a> {
         let mut unique = BTreeMap::new();
         for source in reference.inputs.iter().map(|input| input.source.as_str()) {
             let inputs = reference.inputs.iter().filter(|input| input.source == source);
             unique.entry(source).or_insert_with(|| unique_fields(inputs.map(|input| &input.fields)));
         }
-        let mut rules =
-            Rules { unique, known_tokens: BTreeSet::new(), except, ignored_words: ignored_words(reference) };
+        let ignored_words = match &settings.except_words {
+            Some(words) => name_words(&words.join(" ")).join(" "),
+            None => former_words(reference),
+        };
+        let mut rules = Rules { unique, known_tokens: BTreeSet::new(), except: &settings.except, ignored_words };
         let owners = rules.owners(reference);
         let items = rules.owned_items(reference, &owners);
         let of_inputs = reference.inputs.iter().enumerate().map(|(index, input)| (index, &input.fields));
@@ -211,13 +210,14 @@ impl<'a> Owned<'a> {
     }
 }
 
-fn ignored_words(reference: &Effects) -> String {
+/// The words of a scenario without `except_words`.
+fn former_words(reference: &Effects) -> String {
     let names: BTreeSet<String> =
         reference.inputs.iter().flat_map(|input| without_response(&input.fields).into_keys()).collect();
     // The header `Host` belongs to every request.
     let is_data = |word: &str| names.iter().any(|name| !name.starts_with("header(") && has_any_word(name, word));
-    let circumstances: Vec<&str> = CIRCUMSTANCES.split(' ').filter(|word| !is_data(word)).collect();
-    format!("{RETRIES} {}", circumstances.join(" "))
+    let circumstances: Vec<&str> = Reference::FORMER_CIRCUMSTANCES.split(' ').filter(|word| !is_data(word)).collect();
+    format!("{} {}", Reference::FORMER_WORDS, circumstances.join(" "))
 }
 
 fn inputs_by_token<'a>(

@@ -211,3 +211,23 @@ fn per_id_requires_one_output_for_all_inputs_with_an_id() {
     assert!(judged(keys, &inputs, &[&inputs[..2]]).success.is_some());
     assert_eq!(signatures(&judged(keys, &inputs, &[&inputs])), ["flow/duplicate/orders/invoices"]);
 }
+
+#[test]
+fn without_a_part_for_the_outputs_an_id_counts_in_any_shape_but_only_as_a_whole_word() {
+    let keys = "to = 'invoices', by = { from = 'id' }";
+    let inputs = [r#"{"id":"o-1"}"#, r#"{"id":"o-17"}"#, r#"{"id":"a@b.c"}"#];
+    let outputs = [r#"{"index":{"_id":"o-1"}}"#, r#"{"text":"Order o\u002d17 is paid"}"#, "to=a%40b.c", "a heartbeat"];
+    assert!(judged(keys, &inputs, &[&outputs]).success.is_some());
+    let without_first = judged(keys, &inputs, &[&["lock:o-17", "photo-1 o-170", "<to>a@b.c</to>"]]);
+    assert_eq!(signatures(&without_first), ["flow/missing/orders/invoices"]);
+    assert!(without_first.findings[0].summary.contains("1 of 3 inputs has no output. The first, with id `o-1`"));
+}
+
+#[test]
+fn a_search_for_a_short_number_or_among_outputs_without_any_id_is_not_judged() {
+    let keys = "to = 'invoices', by = { from = 'id' }";
+    let short = judged(keys, &[r#"{"id":3}"#], &[&[r#"{"quantity":3}"#]]);
+    assert!(short.success.is_none() && short.vacuity.unwrap().contains("may have id `3` by chance"));
+    let foreign = judged(keys, &[r#"{"id":"o-1"}"#], &[&["a heartbeat"]]);
+    assert!(foreign.findings.is_empty() && foreign.vacuity.unwrap().contains("has the id of no input"));
+}

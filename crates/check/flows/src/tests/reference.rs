@@ -1,5 +1,7 @@
 //! Tests the comparison with the undisturbed run.
 
+use plan::Reference;
+
 use crate::collect::SourceInput;
 use crate::describe::behaviour_of;
 use crate::ids::flatten_body;
@@ -29,9 +31,13 @@ fn run(seed: u32, usual: &[(&str, &str)], changed: &[(&str, &str)]) -> Effects {
     effects
 }
 
+/// As release 0.5.0 has learned them, without `except_words`.
+fn settings(except: &[&str]) -> Reference {
+    Reference { inputs: 4, except: except.iter().map(|entry| (*entry).to_owned()).collect(), except_words: None }
+}
+
 fn differences(usual: &[(&str, &str)], changed: &[(&str, &str)], except: &[&str]) -> Vec<String> {
-    let except: Vec<String> = except.iter().map(|entry| (*entry).to_owned()).collect();
-    let compared = compare(&run(1, usual, usual), &run(2, usual, changed), &except);
+    let compared = compare(&run(1, usual, usual), &run(2, usual, changed), &settings(except));
     assert!(compared.differences.iter().all(|difference| difference.input == 1));
     compared.differences.iter().map(behaviour_of).collect()
 }
@@ -98,7 +104,7 @@ fn a_failed_request_may_have_asked_a_stub_but_must_not_leave_a_part_of_its_rows(
     let count = |changed: &[_]| {
         let mut failed = run(2, &usual, changed);
         failed.inputs[1].is_accepted = false;
-        compare(&run(1, &usual, &usual), &failed, &[]).differences.len()
+        compare(&run(1, &usual, &usual), &failed, &settings(&[])).differences.len()
     };
     assert_eq!([count(&[MAIL]), count(&[MAIL, ROW]), count(&usual)], [0, 1, 0]);
 }
@@ -116,13 +122,13 @@ fn the_id_of_a_lost_response_is_no_difference_but_a_null_in_its_place_is() {
     let count = |row| {
         let mut lost = with_responses(2, &[("db.tickets", row)]);
         lost.inputs[1].fields.remove("response.ticket");
-        compare(&with_responses(1, &ticket), &lost, &[]).differences.len()
+        compare(&with_responses(1, &ticket), &lost, &settings(&[])).differences.len()
     };
     assert_eq!([ticket[0].1, "{'id':'ID','ticket':17}", "{'id':'ID','ticket':null}"].map(count), [0, 0, 1]);
 }
 
 #[test]
-fn a_duration_is_compared_only_if_the_inputs_have_one() {
+fn without_except_words_a_duration_is_compared_only_if_the_inputs_have_one() {
     let video = |seconds: &str| format!("{{'id':'ID','duration':{seconds},'attempts':{seconds}}}");
     let count = |input_field: &str| {
         let with_field = |mut effects: Effects| {
@@ -132,7 +138,19 @@ fn a_duration_is_compared_only_if_the_inputs_have_one() {
         let complete = video("30");
         let usual = [("db.videos", complete.as_str())];
         let changed = with_field(run(2, &usual, &[("db.videos", &video("0"))]));
-        compare(&with_field(run(1, &usual, &usual)), &changed, &[]).differences.len()
+        compare(&with_field(run(1, &usual, &usual)), &changed, &settings(&[])).differences.len()
     };
     assert_eq!([count("size"), count("duration_seconds"), count("attempts")], [0, 1, 0]);
+}
+
+#[test]
+fn with_except_words_only_those_words_hide_a_field_or_a_place() {
+    let usual = [("db.videos", "{'id':'ID','duration':30,'attempts':1}"), ("db.instances", "{'id':'ID','size':1}")];
+    let changed = [("db.videos", "{'id':'ID','duration':0,'attempts':2}"), ("db.instances", "{'id':'ID','size':2}")];
+    let count = |words: Option<&[&str]>| {
+        let except_words = words.map(|words| words.iter().map(|word| (*word).to_owned()).collect());
+        let settings = Reference { except_words, ..settings(&[]) };
+        compare(&run(1, &usual, &usual), &run(2, &usual, &changed), &settings).differences.len()
+    };
+    assert_eq!([count(None), count(Some(&[])), count(Some(&["attempts"]))], [0, 3, 2]);
 }

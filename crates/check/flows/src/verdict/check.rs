@@ -27,7 +27,7 @@ pub fn check(run: &FinishedRun<'_>, runs: Option<ComparedRuns<'_>>) -> Vec<FlowR
     if let Some(settings) = run.plan.reference() {
         let result = match runs {
             Some(ComparedRuns { reference: Ok(undisturbed), run: effects }) => {
-                let compared = compared.insert(compare(undisturbed, effects, &settings.except));
+                let compared = compared.insert(compare(undisturbed, effects, settings));
                 let with_fate = behaviour::inputs_with_fate(&results, compared);
                 reference::judge(compared, effects, &with_fate, &run.plan.expect.allow)
             }
@@ -47,8 +47,8 @@ fn check_flows(run: &FinishedRun<'_>) -> Vec<FlowResult> {
     let mut detours = Detours::new();
     let mut results = Vec::new();
     for flow in &run.plan.expect.flows {
-        let circumstances = Circumstances::new(run, flow, detours.clone());
         let mut inputs = collect::inputs(run, flow);
+        let circumstances = Circumstances::new(run, flow, &inputs, detours.clone());
         let mut outputs = collect::outputs(run, flow);
         if let Some(odd) = &odd_inputs {
             odd.remove(flow, &mut inputs, &mut outputs);

@@ -7,11 +7,11 @@ use judge::service_of;
 use plan::{Flow, FlowEnd, Plan};
 use trace::Name;
 
-use crate::collect::{FinishedRun, other_inputs, workers};
+use crate::collect::{FinishedRun, history_position, other_inputs, workers};
 use crate::evidence::Evidence;
 use crate::fate::Detours;
 use crate::history::{FaultSpan, Stop};
-use crate::item::Message;
+use crate::item::{End, Message};
 
 /// The parts of a run besides its items that decide a flow's result.
 #[derive(Default)]
@@ -47,7 +47,7 @@ pub struct Circumstances<'a> {
 }
 
 impl<'a> Circumstances<'a> {
-    pub fn new(run: &'a FinishedRun<'a>, flow: &'a Flow, detours: Detours) -> Circumstances<'a> {
+    pub fn new(run: &'a FinishedRun<'a>, flow: &'a Flow, inputs: &End, detours: Detours) -> Circumstances<'a> {
         let FinishedRun { plan, history, .. } = *run;
         let services: Vec<&str> = workers(plan, flow).iter().map(|consumer| consumer.name.as_str()).collect();
         let is_relevant =
@@ -55,17 +55,19 @@ impl<'a> Circumstances<'a> {
         let refusal = history.connections.refusals.iter().find(|(node, _)| is_involved(plan, &services, **node));
         let has_rows_as_outputs = flow.destinations().any(|to| run.is_query(to));
         let is_from_program = |message: &Message| plan.program(service_of(message.writer)).is_some();
+        // The work on other traffic is no sign that the inputs are unfinished.
+        let has_other_traffic = inputs.other_traffic.iter().any(|item| history_position(item).is_none());
         Circumstances {
             end: history.verify.map_or(0, |verify| verify.at),
             stops: history.stops.iter().filter(is_relevant).copied().collect(),
             faults: &history.faults,
             queries: flow.ends().filter(|end| run.is_query(end)).collect(),
             destinations: plan.expect.flows.iter().flat_map(Flow::destinations).collect(),
-            last_work: if has_rows_as_outputs { history.last_consumed } else { None },
+            last_work: if has_rows_as_outputs && !has_other_traffic { history.last_consumed } else { None },
             refusal: refusal.map(|(node, refusal)| format!("a broker refused a request of {node}: {}", refusal.reason)),
             backlog: run.backlog.clone(),
             services,
-            other_inputs: other_inputs(run, flow),
+            other_inputs: other_inputs(run, flow, inputs),
             allow: &plan.expect.allow,
             evidence: Evidence::new(plan, flow, history, run.steps),
             messages: run.all_messages.iter().map(|message| (message, is_from_program(message))).collect(),

@@ -34,6 +34,7 @@ pub fn declared_checks(plan: &Plan) -> Vec<CheckRecord> {
         unchecked_services: _,
         ignored_settings: _,
         undecided: _,
+        unreached: _,
         odd_inputs: _,
         max_growth: _,
         schemas: _,

@@ -18,7 +18,7 @@ pub struct New {
     /// The kind of broker: kafka, rabbitmq or activemq.
     #[arg(long, value_name = "NAME", default_value = "kafka", value_parser = system)]
     pub system: plan::System,
-    /// The command that starts your service in the current folder, such as "python billing.py". With --from, write
+    /// The command that starts your service in the current folder, such as "python billing.py". With --learn, repeat the option for further services. With --from, write
     /// SERVICE=COMMAND for each service whose command Odradek cannot work out. An empty COMMAND leaves the service out.
     #[arg(long, value_name = "COMMAND", conflicts_with = "topics")]
     pub command: Vec<String>,
@@ -64,7 +64,7 @@ pub struct New {
     /// With --learn: the sample input, as a curl command, FILE.http#REQUEST or OPENAPI-FILE#OPERATION. If you give several requests, the last is the input, and the earlier ones prepare for it, for example by logging in.
     #[arg(long, value_name = "REQUEST", requires = "learn", conflicts_with_all = ["reads", "path"])]
     pub request: Vec<String>,
-    /// With --learn: the sample input, as a message to a topic, a queue or EXCHANGE:ROUTING_KEY. The body may be @FILE.
+    /// With --learn: the sample input, as a message to a topic, a queue or EXCHANGE:ROUTING_KEY. The body may be @FILE, and that file a dump of `kcat -J`, `kafka-console-consumer` or RabbitMQ's management API.
     #[arg(long, value_name = "DESTINATION=BODY", requires = "learn", conflicts_with_all = ["request", "port", "reads"])]
     pub message: Option<String>,
     /// With --message: a header of the message, which in JMS is a string property (repeatable).

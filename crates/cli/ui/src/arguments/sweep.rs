@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use results::crash_points::Failure;
+use results::crash_points::{Failure, InputCheck};
 
 use super::values::{duration, seeds, shard};
 use super::{Changes, Variants, Vary};
@@ -36,6 +36,9 @@ pub struct Sweep {
     /// Try only this kind of fault (repeatable).
     #[arg(long, value_name = "NAME", value_delimiter = ',', ignore_case = true, value_parser = failure(), requires = "crash_points", help_heading = "Crash points")]
     pub failure: Vec<Failure>,
+    /// Make only this check without faults, and try no crash point (repeatable).
+    #[arg(long, value_name = "NAME", value_delimiter = ',', value_parser = input_check(), requires = "crash_points", conflicts_with_all = ["quick", "service", "step", "failure", "failed", "shard"], help_heading = "Crash points")]
+    pub check: Vec<InputCheck>,
     /// Try only the crash points that failed in the previous sweep with this --out.
     #[arg(long, requires = "crash_points", conflicts_with_all = ["service", "step", "failure", "shard"], help_heading = "Crash points")]
     pub failed: bool,
@@ -132,6 +135,11 @@ pub struct Accept {
     /// The folder that `sweep --crash-points` wrote. Repeat the option for each shard.
     #[arg(long, value_name = "DIR", default_value = crash_points::store::FOLDER)]
     pub from: Vec<PathBuf>,
+}
+
+fn input_check() -> impl TypedValueParser<Value = InputCheck> {
+    let by_name = |name: String| InputCheck::ALL.into_iter().find(|it| it.slug() == name).expect("a listed name");
+    PossibleValuesParser::new(InputCheck::ALL.map(InputCheck::slug)).map(by_name)
 }
 
 fn failure() -> impl TypedValueParser<Value = Failure> {

@@ -29,8 +29,9 @@ pub fn accept(arguments: &Accept) -> Result<Status, CliError> {
 
     let mut whole_tables = Vec::new();
     for table in &tables {
-        let is_chosen = chosen.iter().any(|(other, _)| std::ptr::eq(*other, table));
-        if is_chosen && table.is_partial() {
+        let needs_cells =
+            chosen.iter().any(|(other, finding)| std::ptr::eq(*other, table) && !table.needs_no_fault(finding));
+        if needs_cells && table.is_partial() {
             whole_tables.push(complete(table)?);
         }
     }

@@ -79,7 +79,8 @@ pub(super) fn run_tables(
     let invalid: Vec<Table> =
         loaded.invalid.iter().map(|it| Table::of_invalid_file(it.display().to_string())).collect();
     let (service, step, failure) = (arguments.service.clone(), arguments.step.clone(), arguments.failure.clone());
-    let mut filter = Filter { service, step, failure, is_quick: arguments.quick, earlier: Vec::new() };
+    let check = arguments.check.clone();
+    let mut filter = Filter { service, step, failure, check, is_quick: arguments.quick, earlier: Vec::new() };
     if arguments.failed {
         filter = Filter::of_failed_cells(failed_tables(&out)?);
         let has_failed = |name: &str| filter.earlier.iter().any(|table| table.scenario == name);

@@ -43,7 +43,16 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
         [] if !arguments.topics.is_empty() => deployment_scenario(arguments, &path)?,
         [] => scenario::template(arguments.system, &arguments.name),
         [command] => with_stubs(arguments, &program_scenario(arguments, command, sample.as_ref())?)?,
-        _ => return Err(CliError::input("error: --command can be repeated only with --from")),
+        [first, further @ ..] if sample.is_some() => {
+            let text = program_scenario(arguments, first, sample.as_ref())?;
+            let with_options = |command: &String| {
+                let words = split_command(command)?;
+                Ok(ProgramTemplate::with_runtime_options(&words).unwrap_or(words))
+            };
+            let further: Vec<Vec<String>> = further.iter().map(with_options).collect::<Result<_, CliError>>()?;
+            with_stubs(arguments, &learn::add_services(&text, &further).map_err(CliError::input)?)?
+        }
+        _ => return Err(CliError::input("error: --command can be repeated only with --from, --message or --request")),
     };
     if arguments.learn {
         return new_learn::complete(arguments, &path, Some(&text), sample.as_ref());
@@ -151,23 +160,29 @@ pub(super) fn create(path: &Path, text: &str) -> Result<(), CliError> {
     crate::output::create_new(path, text)
 }
 
+fn split_command(command: &str) -> Result<Vec<String>, CliError> {
+    scenario::split_command(command)
+        .map_err(|problem| CliError::input(format!("error: --command: {}", problem.message)))
+}
+
 /// Returns a valid scenario for the service that `command` starts.
 fn program_scenario(arguments: &New, command: &str, sample: Option<&Sample>) -> Result<String, CliError> {
-    let command = scenario::split_command(command)
-        .map_err(|problem| CliError::input(format!("error: --command: {}", problem.message)))?;
+    let command = split_command(command)?;
     let names = |given: &[String]| {
         let names = given.iter().enumerate().filter(|(index, name)| !given[..*index].contains(name));
         names.map(|(_, name)| name.trim().to_owned()).collect()
     };
     let (mut reads, writes, mut port) = (names(&arguments.reads), names(&arguments.writes), arguments.port);
+    let has_exchanges = arguments.system.keys_of("producer").any(|key| key.name == "exchange");
+    let has_several = arguments.command.len() > 1;
     match sample {
-        Some(Sample::Requests { input, .. }) if port.is_none() => {
+        Some(Sample::Requests { input, .. }) if port.is_none() && !has_several => {
             port = input.port();
             if port == Some(80) {
                 errln!("note: the sample leads to port 80; if your service listens on another, add --port");
             }
         }
-        Some(Sample::Message(message)) if !message.destination.contains(':') => {
+        Some(Sample::Message(message)) if !has_exchanges || !message.destination.contains(':') => {
             reads = vec![message.destination.clone()]
         }
         _ => {}
@@ -177,6 +192,8 @@ fn program_scenario(arguments: &New, command: &str, sample: Option<&Sample>) -> 
     let template = ProgramTemplate { system, name, command, dir: "..".into(), reads, writes };
     let path = arguments.path.as_deref().unwrap_or_default();
     let text = match port {
+        // A port gives a `[[service]]`, which does not say what it reads. `learn::add_services` removes the port.
+        _ if has_several => template.render_for_learning(Some((80, path)), true),
         _ if arguments.learn => template.render_for_learning(port.map(|port| (port, path)), sample.is_some()),
         Some(port) => template.render_for_requests(port, path),
         None if arguments.ordered => template.render_ordered(),

@@ -9,8 +9,10 @@ use learn::samples::{Message, Sample};
 use learn::{Additions, Learned, RunResult, Runner};
 use outcome::{CheckResult, Conclusion};
 use plan::Plan;
+use runner::directory::{self, Draft, Location};
 use runner::error::CliError;
 use runner::files::output as files;
+use runner::programs::output::Printed;
 use runner::{Checkpoints, Job, Report, Status, Worker, shell_quote};
 use scenario::{Options, Scenario};
 
@@ -25,6 +27,8 @@ use crate::{input, output};
 const MAX_SAMPLE_BYTES: u64 = 8 << 20;
 /// The number of the programs' lines with an error that are quoted, and their length in characters.
 const MAX_ERRORS: (usize, usize) = (6, 300);
+/// The folder below which the runs are stored.
+const RUNS: &str = "runs/learn";
 /// The beginning of the offer of stubs.
 const UNKNOWN_HOST: &str =
     "a program has called a host that the scenario lacks. If that is an HTTP API or a mail server";
@@ -72,11 +76,23 @@ pub(super) fn complete(
     let (learned, offer) = Checkpoints::scope(true, |checkpoints| {
         // Learning passes nothing, and a sample would cost as much as the boots that are saved.
         checkpoints.inspect(|it| it.omit_samples());
-        let mut runs = Runs { path, worker: Worker::default(), checkpoints, error: None, stubs: BTreeSet::new() };
+        let mut runs = Runs::new(path, checkpoints);
         let learned = runs
             .resolve(&original, 1)
             .and_then(|_| learn::add_stubs(&original, stubs))
-            .and_then(|text| learn::learn(&text, sample, &additions, &mut runs));
+            .and_then(|text| learn::learn(&text, sample, &additions, &mut runs))
+            .map_err(|message| message + &runs.describe_last());
+        if learned.is_err()
+            && text.is_some()
+            && let Some(followed) = &runs.followed
+        {
+            super::new::create_scenario(arguments, path, &learn::compact(followed))?;
+            let path = shell_quote(&path.display().to_string());
+            errln!(
+                "note: wrote {path} with its input and without checks. To continue, run: {} new {path} --learn",
+                program()
+            );
+        }
         let offer = String::from_iter(runs.stubs.iter().map(|url| format!(" --stub {}", shell_quote(url))));
         match learned {
             Ok(learned) => Ok((learned, offer)),
@@ -127,6 +143,13 @@ fn print(learned: &Learned, path: &Path, offer: &str) -> std::io::Result<()> {
     if !learned.uncovered.is_empty() {
         writeln!(out, "No check covers these effects:\n  {}", learned.uncovered.join("\n  "))?;
     }
+    if !learned.unreached.is_empty() {
+        writeln!(
+            out,
+            "No input reaches these places, so their code is not tested:\n  {}",
+            learned.unreached.join("\n  ")
+        )?;
+    }
     for finding in &learned.findings {
         writeln!(out, "failure: even without any fault, {finding}")?;
     }
@@ -148,9 +171,49 @@ struct Runs<'a> {
     error: Option<CliError>,
     /// The value of `--stub` for each unknown host that a program has called.
     stubs: BTreeSet<String>,
+    /// The folder of each finished run. A run replaces an earlier one with the same purpose.
+    folders: Vec<PathBuf>,
+    /// The scenario once an input has been followed. A new one is written even if a later run fails or is interrupted.
+    followed: Option<String>,
 }
 
-impl Runs<'_> {
+impl<'a> Runs<'a> {
+    fn new(path: &'a Path, checkpoints: Option<&'a Checkpoints>) -> Runs<'a> {
+        Runs {
+            path,
+            worker: Worker::default(),
+            checkpoints,
+            error: None,
+            stubs: BTreeSet::new(),
+            folders: Vec::new(),
+            followed: None,
+        }
+    }
+
+    /// The end of an error, which names the last run. Empty before the first.
+    fn describe_last(&self) -> String {
+        let Some(folder) = self.folders.last() else { return String::new() };
+        let folder = shell_quote(&folder.display().to_string());
+        format!("\nhelp: for all output of the last run: {} show {folder} --output", program())
+    }
+
+    fn run_and_store(&mut self, purpose: &str, plan: &Plan) -> Result<Report, CliError> {
+        let location = Location::below(Path::new(RUNS), &plan.name, None, plan.seed, directory::source_of(self.path));
+        let location = location.labelled(&purpose.replace(' ', "-"));
+        let draft = Draft::begin(&location.directory)?;
+        let job = Job {
+            again: format!("odradek replay {}", shell_quote(&location.directory.display().to_string())),
+            checkpoints: self.checkpoints,
+            ..Job::new(plan, super::run::run_timeout(plan))
+        };
+        let number = self.folders.len() + 1;
+        let label = format!("run {number} of about {}, {purpose}", number.max(learn::USUAL_RUNS));
+        let report = self.worker.run_with_display(&job, label)?.finished()?;
+        draft.save(plan, &report, &location)?;
+        self.folders.push(location.directory);
+        Ok(report)
+    }
+
     /// The scenario, with its first variant if it is complete only with one.
     fn scenario(&self, text: &str) -> Result<Scenario, CliError> {
         let mut scenario = Source::unwritten(self.path, text).parse(&Options::default())?;
@@ -167,15 +230,13 @@ impl Runner for Runs<'_> {
     }
 
     fn run(&mut self, purpose: &str, plan: &Plan) -> Result<RunResult, String> {
-        let job = Job {
-            again: "the same command".into(),
-            checkpoints: self.checkpoints,
-            ..Job::new(plan, super::run::run_timeout(plan))
-        };
-        let report = self.worker.run_with_display(&job, purpose.to_owned());
-        let report = report.and_then(Report::finished).map_err(|error| self.error.insert(error).to_string())?;
+        let report = self.run_and_store(purpose, plan).map_err(|error| self.error.insert(error).to_string())?;
         self.stubs.extend(refused_addresses(plan, &report).iter().filter_map(|it| learn::propose_stub(plan, it)));
         Ok(result_of(report))
+    }
+
+    fn on_followed(&mut self, text: String) {
+        self.followed = Some(text);
     }
 }
 
@@ -186,7 +247,7 @@ fn refused_addresses(plan: &Plan, report: &Report) -> Vec<String> {
     lists.flatten().filter_map(|it| it.as_str().map(str::to_owned)).collect()
 }
 
-fn result_of(Report { outcome: sim::Outcome { record, inventory, .. }, programs, .. }: Report) -> RunResult {
+fn result_of(Report { outcome: sim::Outcome { record, inventory, unreached, .. }, programs, .. }: Report) -> RunResult {
     let missed = record.checks.iter().filter(|check| check.required && check.result != CheckResult::Held);
     // A run that has ended early has one reason for all its checks.
     let has_ended_early = record.conclusion() == Conclusion::Error || runner::programs::fails_at_start(&record);
@@ -194,7 +255,8 @@ fn result_of(Report { outcome: sim::Outcome { record, inventory, .. }, programs,
     let failures =
         missed.map(|it| (it.subject.clone(), if has_ended_early { &record.reason } else { &it.reason }.clone()));
     let mut seen = BTreeSet::new();
-    let errors = programs.iter().flat_map(|it| it.output.lines()).filter(|line| state::printed::is_error_line(line));
+    let lines = programs.iter().flat_map(|it| it.output.lines()).filter_map(Printed::parse);
+    let errors = lines.filter(|line| state::printed::is_error_line(&line.text)).map(|line| line.to_string());
     let errors = errors.filter(|line| seen.insert(line.replace(|it: char| it.is_ascii_hexdigit() || it == ' ', "")));
     let errors = errors.take(MAX_ERRORS.0).map(|line| line.trim().chars().take(MAX_ERRORS.1).collect());
     let warnings = programs.iter().flat_map(|it| it.summary.warnings.paragraphs());
@@ -204,6 +266,7 @@ fn result_of(Report { outcome: sim::Outcome { record, inventory, .. }, programs,
         violated: violated.map(|check| check.subject.clone()).collect(),
         signatures: record.violations.iter().map(|violation| violation.signature.clone()).collect(),
         differing_fields: record.flows.iter().map(|it| (it.flow.clone(), it.differing_fields.clone())).collect(),
+        unreached,
         warnings: warnings.collect(),
         errors: errors.collect(),
         output: programs.map(|it| it.output).unwrap_or_default(),

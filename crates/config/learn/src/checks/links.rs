@@ -13,7 +13,8 @@ impl<'a> Checks<'a> {
     pub(super) fn add_link(&mut self, way: &Way<'_>, (link, values): &Check<'a>, ends: [FlowEnd; 2], ways: &[Way<'_>]) {
         let [(from, reader), (to, _)] = link.ends;
         let owned = Vec::from_iter(ways.iter().flat_map(|way| &way.stops).flat_map(|stop| stop.entries.concat()));
-        let has_other_outputs = link.unmatched(1).iter().any(|entry| !owned.iter().any(|it| std::ptr::eq(*it, *entry)));
+        let has_other_outputs =
+            link.outputs_without_input().iter().any(|entry| !owned.iter().any(|it| std::ptr::eq(*it, *entry)));
         let inputs = counted(way.input_count(), "input");
         let mut remark = match link.is_secondary {
             _ if link.is_to_responses() => format!("Learned: each of {inputs} got a response with its own values."),
@@ -34,6 +35,15 @@ impl<'a> Checks<'a> {
         };
         if has_other_outputs {
             remark += " Others write there too, so see `allow`.";
+        }
+        if way.has_histories() {
+            remark += " A history is one input.";
+        }
+        if from.other_traffic() > 0 {
+            let note = format!("{} has other traffic too, which the flows of {} do not judge", from.label, way.source);
+            if !self.document.notes.contains(&note) {
+                self.document.notes.push(note);
+            }
         }
         if link.order.is_some() {
             remark += " Remove `order` if the readers do not rely on it.";

@@ -19,7 +19,7 @@ use crate::queries::{self, Table};
 use crate::replicas::Replica;
 use crate::values::{self, Rule, Value};
 use crate::way::{Stop, Way};
-use crate::{RunResult, counters, names};
+use crate::{RunResult, counters, destinations, names};
 
 /// The reasons why checks are left out, by the label of their place or field.
 pub type Rejected = BTreeMap<String, String>;
@@ -185,16 +185,17 @@ impl<'a> Checks<'a> {
         self.subjects.iter().any(|subject| subject.name == name)
     }
 
+    fn is_name_of_fact(&self, name: &str) -> bool {
+        let plan = &self.plan;
+        plan.servers.iter().any(|it| it.queries.contains_key(name) || it.checks.contains_key(name))
+            || plan.callers.iter().any(|it| it.fact == name)
+            || plan.stubs.iter().any(|it| it.facts().any(|fact| fact == name))
+            || plan.all_programs().any(|it| it.reports(name))
+    }
+
     /// Returns the name of an entry in `queries`, which is added unless the server has an equal one.
     fn add_query(&mut self, table: Table<'_>, name: &str, remark: &str, query: Query) -> String {
-        let plan = &self.plan;
-        let is_taken = |name: &str| {
-            plan.servers.iter().any(|it| it.queries.contains_key(name) || it.checks.contains_key(name))
-                || plan.callers.iter().any(|it| it.fact == name)
-                || plan.stubs.iter().any(|it| it.facts().any(|fact| fact == name))
-                || plan.all_programs().any(|it| it.reports(name))
-        };
-        let name = names::unused(&names::for_query(name), is_taken);
+        let name = names::unused(&names::for_query(name), |name| self.is_name_of_fact(name));
         let server =
             self.plan.servers.iter_mut().find(|it| it.name == table.server.name).expect("the plan has the server");
         let entries = &mut server.queries;
@@ -211,7 +212,17 @@ impl<'a> Checks<'a> {
         let Stop { place, entries, .. } = stop;
         let end = match Table::of(plan, place) {
             None if place.kind == PlaceKind::Facts => FlowEnd::Facts(place.name.clone()),
-            None => FlowEnd::Messages(place.name.clone()),
+            None => {
+                if self.is_name_of_fact(&place.name) {
+                    destinations::declare(
+                        &mut self.document,
+                        plan,
+                        &place.name,
+                        "Declared, since a fact has this name too.",
+                    );
+                }
+                FlowEnd::Messages(place.name.clone())
+            }
             Some(table) => {
                 let fields =
                     all.iter().flatten().flat_map(read_fields).filter(|(it, _)| std::ptr::eq(it.place, *place));
@@ -261,7 +272,7 @@ fn read_fields<'c>((link, values): &'c Check<'_>) -> Vec<(&'c Stop<'c>, &'c str)
         Rule::Copy(source) | Rule::Contains(source) => Some(source),
         _ => None,
     });
-    let of_inputs = [input_id.field.as_str()].into_iter().chain(link.filter.as_ref().map(|it| it.0)).chain(sources);
+    let of_inputs = [input_id.field.as_str()].into_iter().chain(sources);
     let of_outputs = [output_id.field.as_str()]
         .into_iter()
         .chain(link.kind.map(|it| it.field))

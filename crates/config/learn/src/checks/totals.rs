@@ -51,7 +51,7 @@ impl<'a> Checks<'a> {
 
         let mut keys = String::new();
         if let Some((field, reader)) = shared_key {
-            keys += &format!("by = {}\n", by_to_toml(&text(field), &reader.to_toml()));
+            keys += &format!("by = {}\n", by_to_toml(&text(field), reader));
         }
         // A service that can recognise a repeated request must not count it again.
         let has_identity =

@@ -1,6 +1,8 @@
 //! Reads the samples that teams have, and writes them as the keys of a caller or a producer.
 
 mod curl;
+mod dump;
+mod histories;
 mod http_file;
 mod json;
 mod leaves;
@@ -18,6 +20,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 pub use self::message::Message;
+pub(crate) use self::message::Setting;
 pub use self::request::Request;
 pub(crate) use self::unique::{Uniqueness, with_unused_base};
 pub(crate) use self::variation::Variation;
@@ -72,6 +75,14 @@ impl Sample {
         Ok(Sample::Requests { input: setup.pop().ok_or("there is no request")?, setup })
     }
 
+    /// The ways in which the inputs differ from the sample, beside their unique and varied values.
+    pub(crate) fn notes(&self) -> &[String] {
+        match self {
+            Sample::Requests { .. } => &[],
+            Sample::Message(message) => &message.notes,
+        }
+    }
+
     /// The names of the fields whose schema permits no other value.
     pub(crate) fn constrained(&self) -> BTreeSet<String> {
         match self {
@@ -84,7 +95,7 @@ impl Sample {
     pub(crate) fn has_values_for(&self, uniqueness: Uniqueness) -> bool {
         let keys = |uniqueness| match self {
             Sample::Requests { input, .. } => input.with_unique_values(uniqueness).keys(),
-            Sample::Message(message) => message.keys(Default::default(), uniqueness, "", false),
+            Sample::Message(message) => message.keys(&Setting::default(), uniqueness),
         };
         uniqueness == Uniqueness::None || keys(uniqueness) != keys(Uniqueness::None)
     }

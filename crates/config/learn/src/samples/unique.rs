@@ -13,7 +13,7 @@ use crate::names::{has_any, is_id, words};
 /// The digits before `{n}`, which keep a number from equalling a counter.
 pub const BASE: u32 = 7310;
 /// The words for the things whose ids belong to one input.
-const OWN: &str = "event message request correlation transaction idempotency external order payment track tracking";
+pub const OWN: &str = "event message request correlation transaction idempotency external order payment track tracking";
 const ENVELOPES: &str = "data payload body event message";
 const TEXTS: &str =
     "email name username firstname title description text message msg subject content body comment note";

@@ -96,5 +96,5 @@ impl Call {
 
 /// Whether a name may contain this character.
 pub(crate) fn is_name_char(c: char) -> bool {
-    c.is_alphanumeric() || matches!(c, '-' | '_' | '.' | '/' | ':' | '*')
+    c.is_alphanumeric() || matches!(c, '-' | '_' | '.' | '/' | ':' | '@' | '*')
 }

@@ -2,15 +2,28 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::keys::Choice;
 use crate::{FlowEnd, Plan, Terms};
 
 /// A run that lists all messages, facts and rows. Its services may fail without ending it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Learning {
     /// No input is sent.
     Start,
     /// The inputs are sent as planned.
     Inputs,
+    /// As `Inputs`, with the same order of threads and the same network, but the programs get other random bytes.
+    OtherRandomNumbers,
+}
+
+impl Choice for Learning {
+    fn choices() -> Vec<(&'static str, Learning)> {
+        vec![
+            ("start", Learning::Start),
+            ("inputs", Learning::Inputs),
+            ("other-random-numbers", Learning::OtherRandomNumbers),
+        ]
+    }
 }
 
 /// A table, a collection, or the Redis keys with one pattern.

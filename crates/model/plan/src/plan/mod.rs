@@ -62,8 +62,6 @@ declare_keys! {
         pub callers: Vec<crate::Caller>,
         /// The topics or queues that the scenario names and leaves to its programs to create, sorted by name.
         pub undeclared: Vec<String>,
-        /// Set by `odradek new --learn`, and not a part of the plan's text.
-        pub learning: Option<crate::Learning>,
         /// The default properties of links.
         pub network: Network = Network::blank(),
         /// The default properties of disks.
@@ -99,6 +97,9 @@ declare_keys! {
         SEED("seed", example = "1"): u64, without_cluster => seed;
         /// In a plan: the seed for the order in which ready tasks run.
         SCHEDULE_SEED("schedule_seed", example = "1"): u64, without_cluster => schedule_seed;
+        /// In a plan of `odradek new --learn`: the run lists all messages and rows, and goes on if a service fails. With "start"
+        /// it sends no inputs, and with "other-random-numbers" the programs draw other numbers than with "inputs".
+        LEARNING("learning", example = r#""inputs""#): Option<crate::Learning> = None, without_cluster => learning;
     }
 }
 

@@ -11,7 +11,8 @@ const SLOWEST: Rate = Rate { count: 1, per: Duration::from_secs(60) };
 const MARGIN: Duration = Duration::from_millis(900);
 
 impl Plan {
-    /// The plan without its faults and checks. Each source sends so many inputs, and the run lists all messages, facts and rows.
+    /// The plan without its faults and checks. Each source sends at least so many inputs, and the run lists all messages, facts and rows.
+    /// A history is one input.
     pub fn undisturbed(&self, inputs: u32, rate: Rate) -> Plan {
         let mut plan = self.clone();
         plan.remove_faults();
@@ -22,7 +23,9 @@ impl Plan {
         plan.phases.odd_only = None;
         plan.network.short_reads = false;
 
-        let end_of_inputs = Duration::from_nanos(rate.interval().nanos() * u64::from(inputs - 1)).plus(MARGIN);
+        let contents = self.producers.iter().filter_map(|producer| producer.input.as_ref());
+        let messages = contents.map(|input| input.messages_for(inputs)).fold(u64::from(inputs), u64::max);
+        let end_of_inputs = Duration::from_nanos(rate.interval().nanos() * (messages - 1)).plus(MARGIN);
         plan.phases.inputs_start = Some(Duration::ZERO);
         plan.phases.inputs_stop = Some(end_of_inputs);
         plan.phases.chaos = end_of_inputs.plus(Duration::from_secs(1));

@@ -96,6 +96,7 @@ pub(super) fn placeholders_in(text: &str) -> impl Iterator<Item = Range<usize>> 
             || name.starts_with(super::REFERENCE)
             || placeholders::split(name).is_some()
             || Placeholders::cycle_of(name).is_some()
+            || Placeholders::uuid_number(name).is_some()
             || SetupResponse::placeholders(text).any(|it| it == name)
             || of_systems.any(|(own, _)| *own == name)
     };

@@ -53,6 +53,9 @@ declare_keys! {
         /// until each has a check, or is moved to `unchecked`. `odradek new --learn` writes them.
         UNDECIDED("undecided", example = r#"["db.totals: no formula gives `sum`"]"#):
             Vec<String> = Vec::new(), without_cluster => undecided;
+        /// The subscriptions that get no message, and the declared topics, queues and stubs to which nothing is written. Any other
+        /// makes a table of crash points incomplete; without this key, the table only lists it. `odradek new --learn` writes them.
+        UNREACHED("unreached", example = r#"["queue refunds"]"#): Option<Vec<String>> = None, without_cluster => unreached;
         /// With programs and `flows`: compares the rows, messages and requests of each input with those in a run without
         /// faults, which gets one input at a time.
         REFERENCE("reference", example = r#"{ except = ["db.orders: attempts"] }"#):

@@ -61,6 +61,9 @@ declare_keys! {
         /// A file with one JSON value on each line, which the nodes send in turn. `fields` replaces fields in each. A
         /// plan has the content, as `{ text = "..." }`.
         SAMPLES("samples", example = r#""orders.jsonl""#): Custom;
+        /// Instead of `template`: lists of messages about one thing each, which every node sends in turn. A message has the
+        /// template `value`, and may have `key`, `headers` and `properties`. `{n}`, `{uuid}` and `{cycle:...}` change with each list.
+        HISTORIES("histories", example = r#"[[{ value = "created o-{n}" }, { value = "paid o-{n}" }]]"#): Custom;
         /// The encoding of the value: `text`, the default; `hex` or `base64` for the bytes that `template` spells;
         /// `int` or `long`, big-endian; `avro` or `protobuf` in Confluent's wire format; `plain-protobuf`.
         FORMAT("format", example = r#""avro""#): Format = Format::Text;

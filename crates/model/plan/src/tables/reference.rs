@@ -15,6 +15,9 @@ declare_keys! {
         /// The values that are not compared, since they depend on the order of the inputs or on the time. An entry is a
         /// place, or a place and a field after a colon, as results name them.
         EXCEPT("except", example = r#"["db.orders: attempts", "queue audit"]"#): Vec<String> = Vec::new() => except;
+        /// Words for which a field or a place is not compared if its name has one, in the singular or the plural. Without this
+        /// key, the sixteen words of release 0.5.0 apply, and a warning lists them.
+        EXCEPT_WORDS("except_words", example = r#"["attempt"]"#): Option<Vec<String>> = None => except_words;
     }
 }
 
@@ -23,6 +26,11 @@ impl Reference {
     pub const CHECK: &'static str = "reference";
     /// The beginning of the signatures of its violations, which continue with a place.
     pub const SIGNATURE: &'static str = "flow/differs";
+    /// The words that a table without `except_words` ignores.
+    pub const FORMER_WORDS: &'static str = "attempt try retry redelivered redelivery";
+    /// The further words that such a table ignores, unless a field of the inputs has them.
+    pub const FORMER_CIRCUMSTANCES: &'static str =
+        "error exception worker instance host hostname pid elapsed duration latency took";
 
     /// The entry of `except` for one field of a place.
     pub fn entry_for(place: &str, field: &str) -> String {

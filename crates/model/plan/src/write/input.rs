@@ -13,6 +13,9 @@ pub(super) fn write(out: &mut Writer, input: &Input) {
     if !input.samples.is_empty() {
         out.literal(workload::SAMPLES, format!("{{ text = {} }}", text(&input.samples.join("\n"))));
     }
+    if !input.histories.is_empty() {
+        out.literal(workload::HISTORIES, input.histories.to_toml());
+    }
     out.key(kafka::KEY_FORMAT, &input.key_format);
     out.key(workload::FORMAT, &input.format);
     if let Some(schema) = &input.schema {

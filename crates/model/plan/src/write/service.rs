@@ -24,7 +24,7 @@ pub(crate) fn write_workload(out: &mut Writer, producer: &Producer) {
     }
     if let Some(input) = &producer.input {
         super::input::write(out, input);
-        if input.fields.is_some() || !input.samples.is_empty() {
+        if input.fields.is_some() || !input.samples.is_empty() || !input.histories.is_empty() {
             // The payload is only an estimate of the input's size.
             return;
         }

@@ -1,6 +1,6 @@
 //! Warns about consumers and expectations that are vacuous in this scenario.
 
-use plan::{Bound, Bounds, Comparison, Plan, Problem, check_suffix};
+use plan::{Bound, Bounds, Comparison, Plan, Problem, Reference, check_suffix};
 
 use super::dialect::Warning;
 use super::warnings::Warnings;
@@ -28,6 +28,7 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
         }
     }
     check_allowances(plan, warnings);
+    check_former_words(plan, warnings);
     for (index, condition) in plan.expect.never.iter().enumerate() {
         let path = [format!("expect.never.{index}")];
         let parts = condition.comparisons().into_iter();
@@ -42,6 +43,18 @@ pub(super) fn check(plan: &Plan, warnings: &mut Warnings<'_>) {
             .filter_map(|comparison| fixed_result_warning(dialect, comparison, &bounds))
             .for_each(|it| warnings.add(&path, it));
     }
+}
+
+/// Lists the words that a comparison ignores although its scenario does not show them.
+fn check_former_words(plan: &Plan, warnings: &mut Warnings<'_>) {
+    if plan.expect.reference.as_ref().is_none_or(|reference| reference.except_words.is_some()) {
+        return;
+    }
+    let words = format!("{} {}", Reference::FORMER_WORDS, Reference::FORMER_CIRCUMSTANCES).replace(' ', ", ");
+    let message =
+        format!("`reference` has no `except_words`, so fields and places with these words are not compared: {words}");
+    let help = "add `except_words` with the words that you want, or learn the scenario again";
+    warnings.add(&["expect.reference".into(), "expect".into()], Problem::with_help(message, help));
 }
 
 /// Warns about an unknown signature in a stored plan. In a scenario, that is an error.

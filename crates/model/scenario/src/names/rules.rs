@@ -23,6 +23,17 @@ pub(crate) fn check_name(name: &str) -> Result<(), Problem> {
     }
 }
 
+/// Validates the name of a queue or an exchange, or of a topic of ActiveMQ. Libraries put further characters there, as MassTransit does
+/// in `Namespace:Type`.
+pub(crate) fn check_destination_name(name: &str) -> Result<(), Problem> {
+    check_name(&name.replace([':', '@'], "_")).map_err(|_| {
+        let max = limits::NAME_LENGTH;
+        Problem::new(format!(
+            "invalid name `{name}`: use letters, digits, `.`, `:`, `@`, `_` and `-`, at most {max} characters"
+        ))
+    })
+}
+
 /// Checks that a selector with the name of a client or a stub has no other meaning.
 pub(crate) fn check_selectable(dialect: &dyn Naming, name: &str) -> Result<(), Problem> {
     let reserved = ["brokers", "zookeepers", "clients", "broker", "zk", "controller", "zk-leader"];

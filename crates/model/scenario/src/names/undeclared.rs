@@ -4,7 +4,7 @@ use plan::diagnostic::nearest;
 use plan::{Plan, Problem, Terms};
 
 use super::Names;
-use super::rules::check_name;
+use super::rules::check_destination_name;
 use crate::syntax::document::Item;
 
 /// Whether a service of the document has a `command`.
@@ -20,7 +20,7 @@ impl Names {
         let has_other_meaning = self.topics.contains_key(name) || self.facts.contains(name);
         declared.or_else(|problem| {
             let local = self.vhosts.iter().find_map(|vhost| name.strip_prefix(vhost)?.strip_prefix('/'));
-            if !self.has_programs || has_other_meaning || check_name(local.unwrap_or(name)).is_err() {
+            if !self.has_programs || has_other_meaning || check_destination_name(local.unwrap_or(name)).is_err() {
                 return Err(problem);
             }
             self.undeclared.borrow_mut().insert(name.to_owned());

@@ -166,6 +166,11 @@ fn seeds(reader: &mut Reader, table: &Table<'_>) -> (Option<u64>, Option<u64>) {
         let problem = Problem::with_help("`schedule_seed` without `seed`", "a plan has both; a scenario has neither");
         reader.report.error(table.key_span(root::SCHEDULE_SEED), problem);
     }
+    if reader.plan.learning.is_some() && seed.is_none() {
+        let problem =
+            Problem::with_help("`learning` without `seed`", "only the plans of `odradek new --learn` have this key");
+        reader.report.error(table.key_span(root::LEARNING), problem);
+    }
     (seed, schedule_seed)
 }
 

@@ -6,7 +6,7 @@ use plan::diagnostic::unknown;
 use plan::keys::{Choice, Limit};
 use plan::matching::Per;
 use plan::{
-    Ack, Bandwidth, Commit, CommitOffset, Condition, Distribution, Duration, ExchangeType, Failures, Latency,
+    Ack, Bandwidth, Commit, CommitOffset, Condition, Distribution, Duration, ExchangeType, Failures, Latency, Learning,
     OffsetShift, OffsetTarget, Problem, QueueType, Range, Rate, Ratio, Selector, Size, Times, limits,
 };
 
@@ -376,7 +376,7 @@ macro_rules! read_choices {
     )*};
 }
 
-read_choices!(Ack, CommitOffset, ExchangeType, Per, QueueType, Times);
+read_choices!(Ack, CommitOffset, ExchangeType, Learning, Per, QueueType, Times);
 
 impl Read for Commit {
     const EXPECTED: &'static str = String::EXPECTED;

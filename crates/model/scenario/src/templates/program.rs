@@ -98,7 +98,7 @@ impl ProgramTemplate {
         for name in self.reads.iter().collect::<IndexSet<_>>() {
             out.add("");
             out.commented("[[producer]]", "the input; change `fields` to what your service expects");
-            out.add(format!("name   = {}", text(&format!("{name}-source"))));
+            out.add(format!("name   = {}", text(&format!("{}-source", name.replace([':', '@'], "-")))));
             out.add(format!("{}  = {}\nrate   = \"5/s\"", self.destination(), text(name)));
             (self.parts().input_fields)(name, is_ordered, out);
         }

@@ -71,7 +71,8 @@ impl LiveProgram {
         identity: &Identity,
     ) -> io::Result<LiveProgram> {
         let (env, dir, host_name, hosts, seed) = Default::default();
-        let options = Options { command: vec![path.into()], env, dir, host_name, hosts, seed, spin_limit };
+        let command = vec![path.into()];
+        let options = Options { command, env, dir, host_name, hosts, seed, has_other_random_bytes: false, spin_limit };
         let mut program = LiveProgram::fork(path, &options, overlay, identity)?;
         run_until_executed(&mut program.group)?
             .map_err(|exit| io::Error::other(format!("its start ended with {exit}")))?;
@@ -115,7 +116,7 @@ impl LiveProgram {
             next_id: FIRST_ID + 1,
             last_thread: FIRST_ID,
             schedule: random_stream(0),
-            random: random_stream(1),
+            random: random_stream(if options.has_other_random_bytes { 2 } else { 1 }),
             replaces_random,
             unseeded_files: Vec::new(),
             futex_waits: 0,

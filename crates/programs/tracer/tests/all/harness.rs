@@ -40,6 +40,7 @@ pub fn options(command: &[&str], dir: &Path) -> Options {
         host_name: "test".into(),
         hosts: vec!["listed".into()],
         seed: 1,
+        has_other_random_bytes: false,
         spin_limit: Duration::from_secs(20),
     }
 }

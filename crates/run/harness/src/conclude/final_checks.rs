@@ -60,6 +60,9 @@ pub(crate) fn check(
             if plan.reads_all_places() {
                 inventory.effects.add_run(run);
             }
+            if plan.has_programs() {
+                inventory.unreached = flows::unreached(run);
+            }
             flows::check(run, reference.map(|reference| ComparedRuns { reference, run: &inventory.effects }))
         });
         flows.iter_mut().for_each(|flow| findings.append(&mut flow.findings));

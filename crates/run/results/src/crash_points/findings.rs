@@ -139,9 +139,15 @@ impl Table {
         let mut findings: Vec<Finding> =
             named.chunk_by(|one, next| one.0 == next.0).map(|it| self.finding(it)).collect();
         findings.sort_by_key(|it| {
-            (it.accepted.is_some(), !self.member(it.places[0]).violation.is_of_flow(), Reverse(it.outcome))
+            let member = self.member(it.places[0]);
+            (it.accepted.is_some(), self.needs_no_fault(it), !member.violation.is_of_flow(), Reverse(it.outcome))
         });
         self.findings = findings;
+    }
+
+    /// Whether only checks of the inputs have shown a finding.
+    pub fn needs_no_fault(&self, finding: &Finding) -> bool {
+        finding.places.iter().all(|place| super::InputCheck::of_row(self.member(*place).row).is_some())
     }
 
     fn finding(&self, members: &[(&str, Member<'_>)]) -> Finding {
@@ -168,7 +174,7 @@ impl Table {
     /// The findings that are accepted or were looked for, and that no cell has any more. Empty if a cell lacks its result.
     pub fn fixed(&self) -> Vec<String> {
         let is_complete = self.obstacle.is_none()
-            && self.cells().next().is_some()
+            && (self.cells().next().is_some() || !self.passed_checks.is_empty())
             && self
                 .cells()
                 .all(|(row, _, cell)| cell.outcome != Outcome::Error && (cell.was_tried() || row.after.is_some()));

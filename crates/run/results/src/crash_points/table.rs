@@ -48,6 +48,9 @@ pub struct Table {
     /// The number of cells that a quick table lacks. Those that need a restart or a second instance are unknown, and not counted.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub left_out: usize,
+    /// The checks without faults that `--check` or `--failed` has selected, and that have passed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub passed_checks: Vec<super::InputCheck>,
     /// The things that were not tried and have no cell, one sentence each.
     pub not_tried: Vec<String>,
     /// The steps that only a recovery has shown, each as `SERVICE: STEP`.
@@ -329,6 +332,10 @@ impl Table {
             }
             Some(check) if check.kind == CheckKind::Sweep => check.reason.clone(),
             Some(check) => format!("{}: {}", check.name(), check.describe_result()),
+            None if self.cells().next().is_none() => {
+                let subjects: Vec<String> = self.passed_checks.iter().map(|check| check.subject()).collect();
+                format!("the flows hold with {}{others}", subjects.join(" and with "))
+            }
             None if known > 0 => format!("no new finding at {shard}{}{others}{limit}", self.describe_tried()),
             None => format!("the flows hold at {shard}{}{others}{limit}", self.describe_tried()),
         };
@@ -380,6 +387,7 @@ impl Table {
                 check.not_checked(format!("only {tried} were tried: {reason}"))
             }
             None if in_first_round(Outcome::NotReached) > 0 => check.not_checked(format!("only {tried} have a result")),
+            None if self.cells().count() == 0 && !self.passed_checks.is_empty() => check,
             None if self.cells().count() == 0 => check.not_checked(format!("no crash point matches {}", self.filter)),
             None if self.cells().count() == self.left_to_other_shards => {
                 check.not_checked("no crash point was tried; use fewer shards")

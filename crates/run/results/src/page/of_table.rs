@@ -6,7 +6,7 @@ use figures::text::counted;
 use outcome::Conclusion;
 
 use super::{Entry, GridCell, GridRow, Page, Tone};
-use crate::crash_points::{COLUMNS, Cell, Failure, Finding, Load, Member, Outcome, Row, Table};
+use crate::crash_points::{COLUMNS, Cell, Failure, Finding, InputCheck, Load, Member, Outcome, Row, Table};
 use crate::shell_quote;
 
 impl Page {
@@ -125,6 +125,7 @@ fn selection(row: &Row, failure: Failure) -> String {
     let (service, failure) = (shell_quote(&row.service), failure.slug());
     match row.after {
         Some(_) => "--budget 10m".to_owned(),
+        None if let Some(check) = InputCheck::of_row(row) => format!("--check {}", check.slug()),
         None if row.is_whole_run => format!("--service {service} --failure late"),
         None => format!("--service {service} --step {} --failure {failure}", shell_quote(&row.name())),
     }

@@ -59,7 +59,8 @@ impl Printed {
         Some(Printed { at: event.at, node: event.node.to_string(), text: line.to_string() })
     }
 
-    fn parse(line: &str) -> Option<Printed> {
+    /// Reads a line of the file.
+    pub fn parse(line: &str) -> Option<Printed> {
         let (head, text) = line.split_once(" | ")?;
         let (time, node) = head.trim_start().split_once(' ')?;
         Some(Printed { at: plan::Duration::parse(time).ok()?.nanos(), node: node.into(), text: text.into() })

@@ -44,7 +44,6 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
 #[derive(Serialize, Deserialize)]
 struct Request {
     plan: String,
-    learning: Option<plan::Learning>,
     trace: Mode,
     trace_file: Option<PathBuf>,
     variant: Option<String>,
@@ -207,11 +206,10 @@ impl Process {
     fn run(&mut self, pass: &mut Pass<'_>, retries: &[Retry], on_progress: &mut dyn FnMut(Reached)) -> JobResult {
         self.runs += 1;
         let Job { plan, trace, trace_file, variant, is_measured, has_coverage, again, timeout, .. } = pass.job.clone();
-        let (learning, variant, cache) = (plan.learning, variant.map(str::to_owned), pass.cache.clone());
+        let (variant, cache) = (variant.map(str::to_owned), pass.cache.clone());
         let plan = if pass.has_full_settle { plan.with_full_settle().to_toml() } else { plan.to_toml() };
         let request = Request {
             plan,
-            learning,
             trace,
             trace_file,
             variant,

@@ -123,7 +123,6 @@ fn run_job(
     let Start { instant: started, time: start_time, cpu_seconds: cpu_before, children_seconds, ref progress } = *start;
     let mut plan =
         scenario::parse_plan("plan.toml", &job.plan).map_err(|error| WorkerError::Runner(error.to_string()))?;
-    plan.learning = job.learning;
     if let Some(message) = crate::memory::refusal(&plan) {
         return Err(WorkerError::TooLarge(message));
     }

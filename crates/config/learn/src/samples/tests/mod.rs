@@ -1,3 +1,4 @@
+mod dumps;
 mod http_file;
 mod openapi;
 mod real_curl;

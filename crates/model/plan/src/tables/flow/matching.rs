@@ -15,6 +15,8 @@ pub enum Field {
     Header(String),
     /// A segment of a request's path: 1 is the first, and -1 the last.
     Segment(i32),
+    /// The whole of an output, in which the ids of the inputs are searched. Only `by` has it.
+    Anywhere,
 }
 
 /// The id of the items at one end of a flow.
@@ -158,6 +160,9 @@ impl Field {
 }
 
 impl Part {
+    /// The part of the outputs if `by` has only `from`.
+    pub const ANYWHERE: Part = Part { field: Field::Anywhere, pattern: None };
+
     /// The part that gives all items one id, so that an aggregate covers them all.
     pub fn of_all() -> Part {
         Part { field: Field::Content(FlowKey::Value), pattern: Some("^()".to_owned()) }
@@ -225,6 +230,9 @@ impl Flow {
 
     /// The value of `by` in TOML.
     pub fn by_to_toml(&self) -> String {
+        if self.part(1) == Part::ANYWHERE {
+            return format!("{{ from = {} }}", self.part(0).to_toml());
+        }
         let parts: Vec<String> = (0..self.ends().count()).map(|end| self.part(end).to_toml()).collect();
         match parts.iter().rposition(|part| *part != parts[parts.len() - 1]) {
             None => parts[0].clone(),
@@ -338,6 +346,7 @@ impl fmt::Display for Field {
             Field::Content(key) => key.fmt(f),
             Field::Header(name) => write!(f, "header({name})"),
             Field::Segment(position) => write!(f, "segment({position})"),
+            Field::Anywhere => f.write_str("id"),
         }
     }
 }

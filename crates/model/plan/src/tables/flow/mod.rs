@@ -34,13 +34,17 @@ declare_keys! {
         TO("to", example = r#""invoices""#): String;
         /// The part that an input and its output share: "key" (in a queue, the `correlation-id` or else the
         /// `message-id`), "value", the path of a JSON field, "header(NAME)" or "segment(N)". `{ field, pattern }` finds
-        /// the id inside a text, and `{ from, to }` names a part for each side. Write ".key" for a field named `key`. A
+        /// the id inside a text, and `{ from, to }` names a part for each side. With only `{ from }`, the input's id
+        /// may be anywhere in an output, as a whole value or word. Write ".key" for a field named `key`. A
         /// fact's id is compared as it is, or by that field if it is a JSON object. Without `by`, `aggregates` cover
         /// all inputs.
         BY("by", example = r#""order.id""#): Custom;
         /// The inputs that need an output. Each field has a value, a list of values, or a table with `not`, `pattern`,
         /// `min` or `max`. An output of any other input is unexpected.
         WHERE("where", example = r#"{ type = "order" }"#): Vec<matching::Filter> = Vec::new() => filters;
+        /// With programs: the producers or callers whose inputs are judged, also where other flows have led them to `from`. Other
+        /// traffic and unfinished `histories` are only counted; default: all items of `from` are judged.
+        SENT_BY("sent_by", example = r#"["shop"]"#): Vec<String> = Vec::new() => sent_by;
         /// The items of `to` that are outputs of this flow, written as in `where`; default: all.
         WHERE_OUTPUT("where_output", example = r#"{ type = "billed" }"#):
             Vec<matching::Filter> = Vec::new() => output_filters;

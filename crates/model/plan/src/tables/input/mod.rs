@@ -1,6 +1,7 @@
 //! Describes the content that built-in clients send: typed fields, their templates, samples, formats and properties.
 
 mod fields;
+mod histories;
 mod placeholders;
 mod responses;
 
@@ -9,17 +10,20 @@ use std::collections::BTreeMap;
 use crate::keys::Choice;
 
 pub use fields::{Field, Fields};
+pub use histories::{HistoryMessage, HistoryPosition};
 pub use placeholders::Placeholders;
 pub use responses::SetupResponse;
 
-/// The content of a producer's records, where [`Producer`](crate::Producer) cannot describe it. With `fields` or
-/// `samples`, the producer's `payload` serves only to estimate sizes.
+/// The content of a producer's records, where [`Producer`](crate::Producer) cannot describe it. With `fields`,
+/// `samples` or `histories`, the producer's `payload` serves only to estimate sizes.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Input {
     /// The fields of each value. They replace those of a sample.
     pub fields: Option<Fields>,
     /// JSON values, which the producer's nodes send in turn.
     pub samples: Vec<String>,
+    /// The messages about one thing each, which every node sends in turn. None is empty.
+    pub histories: Vec<Vec<HistoryMessage>>,
     /// The encoding of keys. Never one that needs a schema.
     pub key_format: Format,
     /// The encoding of values.

@@ -33,12 +33,14 @@ impl Placeholders {
         Some(name.strip_prefix(&Placeholders::CYCLE[1..])?.split(',').collect())
     }
 
+    /// The number in a placeholder such as `uuid:2`, which is a further UUID of the same item. The name is given without its braces.
+    pub fn uuid_number(name: &str) -> Option<u64> {
+        name.strip_prefix("uuid:")?.parse().ok()
+    }
+
     /// The values for item `n` (from 0) of the node `client`, which created it `epoch_millis` after 1970.
     pub fn new(seed: u64, client: &str, n: u64, epoch_millis: u64) -> Placeholders {
-        let high = mix(mix(mix(seed ^ hash_name("uuid")) ^ hash_name(client)) ^ n);
-        let random = u128::from(high) << 64 | u128::from(mix(high));
-        // Version 4 and variant 10 (RFC 9562), which strict parsers check.
-        let uuid = random & !(0xf << 76 | 0x3 << 62) | (0x4 << 76 | 0x2 << 62);
+        let uuid = uuid_of(mix(mix(mix(seed ^ hash_name("uuid")) ^ hash_name(client)) ^ n));
         Placeholders { client: client.to_owned(), n, uuid, epoch_millis, key: None, responses: Vec::new() }
     }
 
@@ -73,15 +75,16 @@ impl Placeholders {
             out.push_str(values[(self.n % values.len() as u64) as usize]);
             return true;
         }
+        if let Some(number) = Placeholders::uuid_number(name) {
+            out.push_str(&format_uuid(uuid_of(mix((self.uuid >> 64) as u64 ^ mix(number)))));
+            return true;
+        }
         match (name, &self.key) {
             ("n", _) => write!(out, "{}", self.n),
             ("k", Some((k, _))) => write!(out, "{k}"),
             ("key", Some((_, key))) => out.write_str(key),
             ("client", _) => out.write_str(&self.client),
-            ("uuid", _) => {
-                let hex = format!("{:032x}", self.uuid);
-                write!(out, "{}-{}-{}-{}-{}", &hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..])
-            }
+            ("uuid", _) => out.write_str(&format_uuid(self.uuid)),
             ("timestamp", _) => out.write_str(&iso_8601(self.epoch_millis)),
             (Placeholders::BRACE, _) => out.write_str("{"),
             ("millis", _) => write!(out, "{}", self.epoch_millis),
@@ -89,6 +92,17 @@ impl Placeholders {
         }
         .is_ok()
     }
+}
+
+fn uuid_of(high: u64) -> u128 {
+    let random = u128::from(high) << 64 | u128::from(mix(high));
+    // Version 4 and variant 10 (RFC 9562), which strict parsers check.
+    random & !(0xf << 76 | 0x3 << 62) | (0x4 << 76 | 0x2 << 62)
+}
+
+fn format_uuid(uuid: u128) -> String {
+    let hex = format!("{uuid:032x}");
+    format!("{}-{}-{}-{}-{}", &hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..])
 }
 
 /// Formats a time in UTC, such as `2024-02-29T12:00:00.250Z`.
@@ -115,8 +129,9 @@ mod tests {
     fn uuids_have_version_4_and_differ_by_seed_client_and_number() {
         let items = (0..4).flat_map(|seed| ["a-0", "a-1"].map(|client| (seed, client)));
         let items = items.flat_map(|(seed, client)| (0..50).map(move |n| Placeholders::new(seed, client, n, 0)));
-        let uuids: BTreeSet<String> = items.map(|values| values.fill("{uuid}")).collect();
-        assert_eq!(uuids.len(), 400);
+        let templates = ["{uuid}", "{uuid:1}", "{uuid:2}"];
+        let uuids: BTreeSet<String> = items.flat_map(|values| templates.map(|it| values.fill(it))).collect();
+        assert_eq!(uuids.len(), 1200);
         assert!(uuids.iter().all(|uuid| uuid.len() == 36 && &uuid[13..15] == "-4" && "89ab".contains(&uuid[19..20])));
     }
 

@@ -47,6 +47,7 @@ fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
     if table.has(keys::AGGREGATES) && !table.has(keys::TIMES) {
         flow.times = Times::ExactlyOnce;
     }
+    check_senders(reader, &table, &flow.sent_by);
     // A flow from a caller's requests to themselves checks the values of the responses.
     let checks_responses =
         values.as_ref().is_some_and(|it| !it.is_empty()) && to.as_ref().is_some_and(|it| it.len() == 1);
@@ -71,6 +72,18 @@ fn flow(reader: &mut Reader, mut table: Table<'_>) -> Option<Flow> {
     Some(flow)
 }
 
+fn check_senders(reader: &mut Reader, table: &Table<'_>, senders: &[String]) {
+    let span = table.value_span(keys::SENT_BY);
+    if !senders.is_empty() && !reader.plan.has_programs() {
+        let help = "remove it, or select the inputs with `where`";
+        reader.report.error(span, Problem::with_help("`sent_by` needs a service with a `command`", help));
+    }
+    let sources: Vec<&str> = reader.plan.input_sources().map(String::as_str).collect();
+    for sender in senders.iter().filter(|sender| !sources.contains(&sender.as_str())) {
+        reader.report.error(span, unknown("built-in producer or caller", sender, sources.iter().copied()));
+    }
+}
+
 /// Reads `same_in_repeats` and `aggregates`.
 fn formulas(table: &mut Table<'_>, report: &mut Report) -> matching::Formulas {
     let fields: Vec<Field> = table.optional(keys::SAME_IN_REPEATS.name(), report).unwrap_or_default();
@@ -80,7 +93,9 @@ fn formulas(table: &mut Table<'_>, report: &mut Report) -> matching::Formulas {
             initial_values: Vec::new(),
         };
     };
-    for key in [keys::VALUES.name(), keys::SAME_IN_REPEATS.name(), keys::ORDER.name(), keys::WITHIN.name()] {
+    let of_single_outputs =
+        [keys::VALUES.name(), keys::SAME_IN_REPEATS.name(), keys::ORDER.name(), keys::WITHIN.name()];
+    for key in of_single_outputs.into_iter().chain([keys::SENT_BY.name()]) {
         if table.has(key) {
             let message = format!("`{key}` needs an output for each input, and a flow with `aggregates` has none");
             report.error(table.key_span(key), Problem::with_help(message, "move it to a flow of its own"));

@@ -26,6 +26,7 @@ pub(super) fn parts(by: &Item, destinations: usize, report: &mut Report) -> Opti
     let from = table.required::<Part>("from", report);
     let to = match by.get("to").map(|to| &to.node) {
         Some(Node::Array(_)) => table.required::<Vec<Part>>("to", report),
+        None => table.entry("to").is_none().then(|| vec![Part::ANYWHERE; destinations]),
         _ => table.required::<Part>("to", report).map(|part| vec![part; destinations]),
     };
     let span = table.value_span("to");

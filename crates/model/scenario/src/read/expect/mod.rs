@@ -131,7 +131,14 @@ pub(crate) fn expect(reader: &mut Reader, root: &mut Table<'_>, is_plan: bool) -
 impl ReadKey for Option<Reference> {
     fn read_key(reader: &mut Reader, expect: &mut Table<'_>, key: &TypedKey<Self>, _: &Item) -> Option<Self> {
         let mut table = expect.table(key, &mut reader.report)?;
-        let reference = reader.section(&mut table);
+        let reference: Reference = reader.section(&mut table);
+        reader.record_location("expect.reference".to_owned(), table.span);
+        let is_word = |word: &str| !word.is_empty() && word.chars().all(char::is_lowercase);
+        for word in reference.except_words.iter().flatten().filter(|word| !is_word(word)) {
+            let help = "write a whole name into `except`";
+            let problem = Problem::with_help(format!("`{word}` is not one word in lower case"), help);
+            reader.report.error(table.value_span(plan::tables::reference::keys::EXCEPT_WORDS), problem);
+        }
         table.finish(&mut reader.report);
         Some(Some(reference))
     }

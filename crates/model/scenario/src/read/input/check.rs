@@ -45,6 +45,16 @@ fn check_conflicts(plan: &Plan, producer: &Producer, input: &Input, table: &Item
         plan.queueing().bindings.iter().any(|binding| binding.headers.contains_key(name))
             || selectors().any(|selector| selector.names().contains(name))
     };
+    let messages = input.histories.iter().flatten();
+    if producer.keys == 0 && messages.clone().any(|message| message.key.is_some()) {
+        let message = "a message of `histories` has a key, and records have none with keys = 0";
+        return Err((span_of(table, &["histories"]), Problem::new(message)));
+    }
+    if let Some(name) = messages.flat_map(|message| message.headers.keys()).find(|name| is_routed_by(name)) {
+        let message =
+            format!("a binding or a selector reads the header `{name}`, so only the producer's `headers` may have it");
+        return Err((span_of(table, &["histories"]), Problem::new(message)));
+    }
     let mut headers = producer.publisher.iter().flat_map(|publisher| &publisher.headers);
     headers.find(|(name, template)| varies_by_record(template) && is_routed_by(name)).map_or(Ok(()), |(name, _)| {
         let message =

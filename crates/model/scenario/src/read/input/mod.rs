@@ -3,7 +3,7 @@
 mod check;
 pub(crate) mod content;
 pub(crate) mod fields;
-
+mod histories;
 mod metadata;
 mod value;
 
@@ -14,7 +14,7 @@ pub(crate) use value::{complete_key, value};
 use plan::input::Placeholders;
 
 /// The placeholders that only a producer with an [`Input`](plan::input::Input) can render.
-const GENERATED: [&str; 5] = ["{uuid}", "{timestamp}", "{millis}", "{brace}", Placeholders::CYCLE];
+const GENERATED: [&str; 6] = ["{uuid}", "{uuid:", "{timestamp}", "{millis}", "{brace}", Placeholders::CYCLE];
 
 /// Whether a template depends on more than the number of the record's key.
 fn varies_by_record(template: &str) -> bool {

@@ -6,6 +6,7 @@ use plan::tables::producer::{kafka, workload};
 use plan::{Payload, Problem, Producer, Size, limits};
 
 use super::content::content;
+use super::histories::histories;
 use super::{GENERATED, fields, varies_by_record};
 use crate::read::placeholders::check_placeholders;
 use crate::read::reader::Reader;
@@ -30,7 +31,7 @@ pub(crate) fn complete_key(reader: &mut Reader, table: &mut Table<'_>, producer:
     }
 }
 
-/// Reads `value`, `template`, `fields`, `samples`, `format` and `schema`.
+/// Reads `value`, `template`, `fields`, `samples`, `histories`, `format` and `schema`.
 pub(crate) fn value(reader: &mut Reader, table: &mut Table<'_>, input: &mut Option<Input>) -> Payload {
     let report = &mut reader.report;
     let size = table.spanned(workload::VALUE, report);
@@ -43,13 +44,19 @@ pub(crate) fn value(reader: &mut Reader, table: &mut Table<'_>, input: &mut Opti
     });
     let fields = fields::fields(table, workload::FIELDS, &Placeholders::NAMES_WITH_KEY, report);
     let samples = samples(table, report).unwrap_or_default();
+    let histories = histories(table, report);
     let format = table.choice(workload::FORMAT, report);
     let schema = schema(table, format, report);
-    let given: Vec<&str> =
-        [workload::VALUE.name(), workload::TEMPLATE.name(), workload::FIELDS.name(), workload::SAMPLES.name()]
-            .into_iter()
-            .filter(|key| table.has(*key))
-            .collect();
+    let given: Vec<&str> = [
+        workload::VALUE.name(),
+        workload::TEMPLATE.name(),
+        workload::FIELDS.name(),
+        workload::SAMPLES.name(),
+        workload::HISTORIES.name(),
+    ]
+    .into_iter()
+    .filter(|key| table.has(*key))
+    .collect();
     match given.as_slice() {
         [] | ["value"] if format != Format::Text => {
             let problem = Problem::new("`format` needs `template`, `fields` or `samples`");
@@ -65,6 +72,10 @@ pub(crate) fn value(reader: &mut Reader, table: &mut Table<'_>, input: &mut Opti
     let texts = fields.as_ref().and_then(texts).filter(|texts| texts.values().all(|text| is_plain(text)));
     let (payload, is_plain) = match (template, texts) {
         (Some(template), _) => (Payload::Template(template.clone()), is_plain(&template)),
+        _ if !histories.is_empty() => {
+            let values: Vec<String> = histories.iter().flatten().map(|message| message.value.clone()).collect();
+            (estimate(None, &values), false)
+        }
         (None, Some(texts)) if samples.is_empty() => (Payload::Fields(texts), true),
         _ if fields.is_some() || !samples.is_empty() => (estimate(fields.as_ref(), &samples), false),
         _ => (Payload::Bytes(size.map_or(workload::VALUE.default_value(), |size| size.value)), true),
@@ -72,6 +83,7 @@ pub(crate) fn value(reader: &mut Reader, table: &mut Table<'_>, input: &mut Opti
     if !is_plain || format != Format::Text {
         let input = input.get_or_insert_default();
         (input.fields, input.samples, input.format, input.schema) = (fields, samples, format, schema);
+        input.histories = histories;
         // Fields that the payload has are not kept twice.
         input.fields.take_if(|_| matches!(payload, Payload::Fields(_)));
     }

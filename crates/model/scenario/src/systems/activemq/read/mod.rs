@@ -10,7 +10,7 @@ use plan::tables::cluster;
 use plan::tables::queue::topology::{activemq_topic, queue};
 use plan::{Cluster, DEAD_LETTER_QUEUE, Exchange, ExchangeType, Machines, Problem, Queueing, STORE_NODE};
 
-use crate::names::rules::check_name;
+use crate::names::rules::check_destination_name;
 use crate::read::config::setting_span;
 use crate::read::dialect::Deployment;
 use crate::read::reader::Reader;
@@ -76,7 +76,7 @@ fn check_destination(reader: &Reader, kind: &str, name: &str) -> Result<(), Prob
         let message = "a scenario cannot use wildcards or composite destinations";
         return Err(Problem::with_help(message, format!("write one [[{kind}]] for each name")));
     }
-    check_name(name)?;
+    check_destination_name(name)?;
     let is_queue = reader.names.queues.contains(name);
     if kind == "topic" && name.starts_with("ActiveMQ.Advisory.") {
         Err(Problem::with_help("advisory topics are not simulated", "choose another name"))

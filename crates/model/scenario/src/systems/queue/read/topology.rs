@@ -7,7 +7,7 @@ use plan::tables::queue::topology::{binding, exchange, queue, rabbitmq_queue};
 use plan::{Binding, Exchange, ExchangeType, Problem, Queue, limits};
 
 use super::{check_headers, check_short_string, require_one_of};
-use crate::names::rules::check_name;
+use crate::names::rules::check_destination_name;
 use crate::read::reader::Reader;
 use crate::table::Table;
 use crate::table::values::Spanned;
@@ -21,22 +21,12 @@ pub(crate) fn tables<'d>(reader: &mut Reader, root: &mut Table<'d>, key: &'stati
     root.limited_tables(key, &plural, limits::QUEUES, &mut reader.report)
 }
 
-fn check_declared_name(reader: &mut Reader, name: &Spanned<String>, check: fn(&str) -> Result<(), Problem>) {
-    reader.report.check(name.span, check(&name.value));
+fn check_declared_name(reader: &mut Reader, name: &Spanned<String>) {
+    reader.report.check(name.span, check_destination_name(&name.value));
     if name.value.starts_with("amq.") {
         let help = "choose another name; the standard exchanges such as amq.topic need no declaration";
         reader.report.error(name.span, Problem::with_help("the prefix `amq.` is reserved for the broker", help));
     }
-}
-
-/// AMQP permits colons, and MassTransit names its exchanges `Namespace:Type`.
-fn check_exchange_name(name: &str) -> Result<(), Problem> {
-    check_name(&name.replace(':', "_")).map_err(|_| {
-        let max = limits::NAME_LENGTH;
-        Problem::new(format!(
-            "invalid name `{name}`: use letters, digits, `.`, `:`, `_` and `-`, at most {max} characters"
-        ))
-    })
 }
 
 pub(crate) fn exchanges(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Exchange> {
@@ -49,7 +39,7 @@ pub(crate) fn exchanges(reader: &mut Reader, root: &mut Table<'_>) -> Vec<Exchan
         }
         table.finish(&mut reader.report);
         let Some(name) = name else { continue };
-        check_declared_name(reader, &name, check_exchange_name);
+        check_declared_name(reader, &name);
         if reader.names.exchanges.insert(name.value, exchange.exchange_type).is_some() {
             reader.report.error(name.span, Problem::new(format!("duplicate exchange `{}`", exchange.name)));
         }
@@ -67,7 +57,7 @@ pub(crate) fn queues(reader: &mut Reader, root: &mut Table<'_>, read_rest: &Queu
     for mut table in tables(reader, root, "queue") {
         let mut queue = queue(reader, &mut table);
         if let Some(name) = table.given(queue::NAME, &queue.name) {
-            check_declared_name(reader, &name, check_name);
+            check_declared_name(reader, &name);
             if !reader.names.queues.insert(name.value) {
                 reader.report.error(name.span, Problem::new(format!("duplicate queue `{}`", queue.name)));
             }
