@@ -257,7 +257,8 @@ fn each_module_of_scenario_uses_only_earlier_ones() {
 
 #[test]
 fn each_module_of_flows_uses_only_earlier_ones() {
-    let modules = "item ids history collect matching reference evidence fate cause describe verdict inventory";
+    let modules =
+        "item ids history collect unreached matching reference evidence fate cause describe verdict inventory";
     assert_layers("crates/check/flows/src", modules);
 }
 
