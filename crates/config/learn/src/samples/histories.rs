@@ -64,7 +64,7 @@ pub fn choose(messages: Vec<HistoryMessage>, notes: &mut Vec<String>) -> Histori
             None => "no two share an id".to_owned(),
         };
         let (all, kinds) = (counted(count, "message"), counted(histories.len(), "kind"));
-        notes.push(format!("the dump has {all}, and {grouping}. Its {kinds} of input get fresh ids in each repeat"));
+        notes.push(format!("the dump has {all}, and {grouping}. The scenario repeats {kinds} of input with fresh ids"));
     }
     Histories { id_field: field, things: histories }
 }
