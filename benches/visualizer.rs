@@ -137,7 +137,7 @@ fn frames(model: Model) {
     let count = model.len();
     let mut app = App::new(Settings::default(), Start::default());
     app.show(model, None);
-    for preset in [Preset::Watch, Preset::Topics, Preset::Triage, Preset::Log] {
+    for preset in [Preset::Watch, Preset::Health, Preset::Topics, Preset::Triage, Preset::Events, Preset::Log] {
         for (zoom, factor, cell) in
             [("whole run", 1.0, 0.05), ("a tenth", 0.1, 1.0), ("a thousandth", 1e-3, 3.0), ("1,000 events", 0.0, 26.0)]
         {
@@ -269,9 +269,7 @@ fn panels(criterion: &mut Criterion, model: &Model) {
     criterion.bench_function("replica logs, whole", |b| {
         b.iter(|| black_box(layout::replica_logs(model, &state, index, &whole)));
     });
-    criterion.bench_function("cluster", |b| {
-        b.iter(|| black_box(layout::cluster(model, &state, index, 500.0, 400.0)));
-    });
+    criterion.bench_function("counts", |b| b.iter(|| black_box(model.channel_counts(&state))));
     let rows = EventRows::all(model);
     criterion.bench_function("event rows", |b| b.iter(|| black_box(layout::event_rows(model, &rows, index / 2, 60))));
     criterion.bench_function("inspector", |b| b.iter(|| black_box(layout::inspect(model, index / 2, None))));

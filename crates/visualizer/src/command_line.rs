@@ -40,8 +40,8 @@ struct ViewArguments {
     /// A second trace, shown beside the first.
     #[arg(long, requires = "trace")]
     beside: Option<PathBuf>,
-    /// Which panels. By default, a link to a violation, an event or a record opens `investigate`, and anything else
-    /// `watch`, or in a window the layout that you chose last.
+    /// Which panels. By default, a link to a violation or a record opens `investigate`, one to an event `events`, and anything
+    /// else `watch`, or in a window the layout that you chose last.
     #[arg(long, value_enum)]
     layout: Option<LayoutName>,
 }
@@ -86,6 +86,8 @@ enum LayoutName {
     Journey,
     #[value(alias = "messages")]
     Topics,
+    Health,
+    Events,
 }
 
 impl ViewArguments {
@@ -100,6 +102,8 @@ impl ViewArguments {
                 LayoutName::Output => Preset::Output,
                 LayoutName::Journey => Preset::Journey,
                 LayoutName::Topics => Preset::Topics,
+                LayoutName::Health => Preset::Health,
+                LayoutName::Events => Preset::Events,
             });
         }
         app
@@ -195,7 +199,7 @@ fn render(
     if is_gif && range.is_none() {
         return Err((BAD_INPUT, "a GIF needs --from and --to: the time that it plays".to_owned()));
     }
-    // Only the inspector shows the figures of a selected time.
+    // Watch has no panel for the figures of a selected time.
     let preset = if range.is_some() && !is_gif { Preset::Triage } else { settings.preset };
     let mut app = view.app(Settings { preset, ..settings });
     app.show(model, None);

@@ -3,7 +3,7 @@
 mod of_sweep;
 mod of_table;
 
-pub use self::of_sweep::Merged;
+pub use self::of_sweep::{Merged, runs_of_sweep};
 use std::path::{Path, PathBuf};
 
 use outcome::causes::{Difference, Mark, SourceLine};

@@ -60,6 +60,12 @@ impl Page {
     }
 }
 
+/// The runs of the last sweep in a folder by name and seed, each with the folder in which it may be stored.
+pub fn runs_of_sweep<'a>(folder: &Path, lines: &'a [Line]) -> Vec<(&'a Line, Option<PathBuf>)> {
+    let runs = current_runs(lines, None).into_iter();
+    runs.map(|line| (line, has_directory(line).then(|| directory(folder, line)))).collect()
+}
+
 /// The last result of each run that counts, or else of each run of the last sweep.
 fn current_runs<'a>(lines: &'a [Line], merged: Option<&Merged>) -> Vec<&'a Line> {
     let is_current = |line: &&Line| match merged {

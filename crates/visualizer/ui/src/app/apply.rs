@@ -6,7 +6,6 @@ use crate::app::command::{Command, Stride};
 use crate::app::focus::Focus;
 use crate::app::layouts::Preset;
 use crate::app::pace::Pace;
-use crate::app::runs::ForkDialog;
 use crate::app::tour;
 use crate::app::view::ViewState;
 use crate::layout::{Axis, Thing, View};
@@ -75,9 +74,14 @@ pub fn apply(view: &mut ViewState, model: &Model, command: Command) {
         Command::Last => scrub(view, model, model.len().saturating_sub(1)),
         Command::Back | Command::Forward => {
             let back = command == Command::Back;
-            let found = if back { view.history.back(view.focus) } else { view.history.forward(view.focus) };
-            if let Some(focus) = found {
-                set_focus(view, model, focus);
+            let current = (view.focus, view.preset);
+            let found = if back { view.history.back(current) } else { view.history.forward(current) };
+            match found {
+                Some((focus, preset)) => {
+                    view.preset = preset;
+                    set_focus(view, model, focus);
+                }
+                None => view.notice = Some("There is no other moment to go to.".to_owned()),
             }
         }
         Command::Play => toggle_playback(view, model),
@@ -85,13 +89,16 @@ pub fn apply(view: &mut ViewState, model: &Model, command: Command) {
         Command::Pace => view.is_paced = !view.is_paced,
         Command::Filter(text) => set_filter(view, &text),
         Command::Want(text) => view.wanted = text,
-        Command::AskFork => {
-            view.overlays.dialogs.fork = Some(ForkDialog::for_view(view.focus, model));
-            view.playing = false;
+        Command::Layout(preset) => view.preset = preset,
+        Command::Together(commands) => {
+            let mut history = std::mem::take(&mut view.history);
+            history.leave((view.focus, view.preset));
+            commands.into_iter().for_each(|command| apply(view, model, command));
+            view.history = history;
         }
         // Only these layouts have the list of events.
         Command::Search => {
-            view.preset = if view.preset == Preset::Log { Preset::Log } else { Preset::Triage };
+            view.preset = if view.preset == Preset::Log { Preset::Log } else { Preset::Events };
             view.filter.wants_keyboard = true;
         }
         Command::Lesson(lesson) => super::lessons::begin(view, model, lesson),
@@ -290,7 +297,7 @@ fn go_to_event(view: &mut ViewState, model: &Model, found: Option<usize>, not_fo
 /// Moves the focus and records the move in the history.
 fn jump(view: &mut ViewState, model: &Model, focus: Focus) {
     if focus != view.focus {
-        view.history.leave(view.focus);
+        view.history.leave((view.focus, view.preset));
     }
     set_focus(view, model, focus);
     view.logs.follows = true;

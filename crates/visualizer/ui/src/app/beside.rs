@@ -15,9 +15,10 @@ use crate::app::layouts::{Pane, Preset};
 use crate::app::session::{Panes, Session};
 use crate::app::story::Story;
 use crate::layout::Axis;
+use crate::layout::moments::{Moment, moments};
 use crate::model::{Model, first_divergence, wording};
 use crate::panels::{self, Scene};
-use crate::run::{added_faults, is_added_by_fork};
+use crate::run::{added_faults, is_added_by_fork, is_of_fork};
 
 /// The panels of one side in the layout Watch, from the top, with their shares of the height.
 const WATCH: [(Pane, f32); 1] = [(Pane::Map, 1.0)];
@@ -25,7 +26,9 @@ const TOPICS: [(Pane, f32); 1] = [(Pane::Topics, 1.0)];
 /// The height of the timeline that both sides share while watching, in points.
 const TIMELINE_HEIGHT: f32 = 230.0;
 /// The panels of one side in every other layout.
-const INVESTIGATE: [(Pane, f32); 2] = [(Pane::Timeline, 0.52), (Pane::Logs, 0.48)];
+const EVENTS: [(Pane, f32); 2] = [(Pane::Timeline, 0.52), (Pane::Logs, 0.48)];
+const INVESTIGATE: [(Pane, f32); 2] = [(Pane::Explanation, 0.55), (Pane::Logs, 0.45)];
+const HEALTH: [(Pane, f32); 2] = [(Pane::Grid, 0.25), (Pane::Charts, 0.75)];
 
 /// The second trace of a comparison.
 pub(super) struct Beside {
@@ -40,9 +43,10 @@ pub(super) struct Beside {
     names: [String; 2],
     /// The description of each run that follows its name.
     titles: [String; 2],
-    watch_trees: [Tree<Pane>; 2],
-    topics_trees: [Tree<Pane>; 2],
-    investigate_trees: [Tree<Pane>; 2],
+    /// The moment to which each row of the review leads.
+    moments: Vec<Option<Moment>>,
+    /// The arrangements of both sides, for the layouts that have been shown.
+    trees: BTreeMap<Preset, [Tree<Pane>; 2]>,
     /// The cached differences, with the event index in each trace at which they were computed.
     cached_differences: Option<([usize; 2], Arc<Vec<Change>>)>,
 }
@@ -56,7 +60,7 @@ impl Beside {
             side.view.parts_at = divergence.as_ref().map(|it| model.first_after(it.at.saturating_sub(1)).min(last));
         }
         sync_view(first, &mut session);
-        let names = names([&first.model, &session.model]);
+        let names = names([&first.model, &session.model], session.file.as_deref().is_some_and(is_of_fork));
         let mut review = first.model.side().zip(session.model.side()).map(|(one, other)| Review::of(&one, &other));
         if let Some(review) = &mut review {
             // The title of a fork names its fault, and the first difference has its time.
@@ -64,14 +68,13 @@ impl Beside {
         }
         Beside {
             description: divergence.map(|divergence| divergence.describe([&first.model, &session.model], &names)),
+            moments: review.iter().flat_map(|review| moments(review, [&first.model, &session.model], &names)).collect(),
             review,
             names,
             titles: titles(first, &session),
             session,
             is_fault_target: false,
-            watch_trees: ["watch left", "watch right"].map(|id| column(id, &WATCH)),
-            topics_trees: ["topics left", "topics right"].map(|id| column(id, &TOPICS)),
-            investigate_trees: ["left", "right"].map(|id| column(id, &INVESTIGATE)),
+            trees: BTreeMap::new(),
             cached_differences: None,
         }
     }
@@ -97,14 +100,16 @@ impl Beside {
         commands: &mut Vec<Command>,
         beside_commands: &mut Vec<Command>,
     ) -> PaneRects {
-        let is_watching = first.view.preset.is_for_watching();
+        let is_watching = first.view.preset.is_for_watching() || first.view.preset == Preset::Triage;
         egui::Panel::top("comparison").show(ui, |ui| {
             panels::beside::summary(first, self.description.as_ref(), ui, commands);
-            self.review.iter().for_each(|review| panels::beside::review(first, review, &self.names, ui));
+            if let Some(review) = &self.review {
+                panels::beside::review(first, (review, &self.moments), &self.names, ui, commands);
+            }
         });
         let mut timeline = None;
         if is_watching {
-            let height = TIMELINE_HEIGHT.min(ui.available_height() / 3.0);
+            let height = TIMELINE_HEIGHT.min(ui.available_height() * 0.28);
             egui::Panel::bottom("both timelines").resizable(true).default_size(height).show(ui, |ui| {
                 ui.take_available_height();
                 timeline = Some(ui.available_rect_before_wrap());
@@ -132,11 +137,16 @@ impl Beside {
             });
             let (left, right) = ui.available_rect_before_wrap().split_left_right_at_fraction(0.5);
             let (left, right) = (left.with_max_x(left.right() - 2.0), right.with_min_x(right.left() + 2.0));
-            let [one, other] = match first.view.preset {
-                Preset::Watch => &mut self.watch_trees,
-                Preset::Topics => &mut self.topics_trees,
-                _ => &mut self.investigate_trees,
+            let preset = first.view.preset;
+            let panes: &[_] = match preset {
+                Preset::Watch => &WATCH,
+                Preset::Topics => &TOPICS,
+                Preset::Health => &HEALTH,
+                Preset::Triage => &INVESTIGATE,
+                _ => &EVENTS,
             };
+            let trees = || ["left", "right"].map(|side| column(&format!("{} {side}", preset.name()), panes));
+            let [one, other] = self.trees.entry(preset).or_insert_with(trees);
             let mut rects = show_side(first, one, left, ui, commands);
             let (scene, _) = self.session.scene();
             let second = show_side(&scene, other, right, ui, beside_commands);
@@ -146,7 +156,7 @@ impl Beside {
         });
         let is_fault = |command: &Command| matches!(command, Command::Inject(_) | Command::Try(_));
         self.is_fault_target = beside_commands.iter().any(is_fault);
-        commands.extend(beside_commands.extract_if(.., |command| is_fault(command)));
+        commands.extend(beside_commands.extract_if(.., |command| command.needs_desktop()));
         panel.inner
     }
 
@@ -177,7 +187,7 @@ fn column(id: &str, panes: &[(Pane, f32)]) -> Tree<Pane> {
 }
 
 /// Names both runs by the first thing in which they differ: the scenario, the variant, the seed, or a fork's fault.
-fn names(models: [&Model; 2]) -> [String; 2] {
+fn names(models: [&Model; 2], is_second_a_fork: bool) -> [String; 2] {
     let scenarios = models.map(|model| model.header().scenario.clone());
     let variants = models.map(|model| model.record().and_then(|record| record.variant.clone()).unwrap_or_default());
     let seeds = models.map(|model| format!("seed {}", model.header().seed));
@@ -188,6 +198,7 @@ fn names(models: [&Model; 2]) -> [String; 2] {
     }
     let [first, second] = models.map(|model| model.plan().map_or(0, |plan| added_faults(plan).len()));
     let names = match second.cmp(&first) {
+        _ if is_second_a_fork => ["base", "fork"],
         Ordering::Greater => ["base", "fork"],
         Ordering::Less => ["fork", "base"],
         Ordering::Equal => ["run 1", "run 2"],

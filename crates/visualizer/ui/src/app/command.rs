@@ -3,11 +3,12 @@
 
 use std::path::PathBuf;
 
+use plan::System;
 use trace::{Name, Partition};
 
 use crate::app::layouts::Preset;
-use crate::model::{At, Direction, Jump, RecordId};
-use crate::run::{Experiment, Job, QuickFault};
+use crate::model::{At, Channel, Direction, Jump, RecordId};
+use crate::run::{Experiment, Job, QuickFault, RunOptions};
 
 /// The size of a step through the trace.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -113,7 +114,7 @@ pub enum Command {
     Slice,
     /// Pin or unpin the focused partition's lanes.
     Pin,
-    /// Hide or show the focused node on the map and the timeline.
+    /// Hide or show the lanes of the focused node.
     Hide,
     /// Show all nodes again.
     ShowAll,
@@ -145,12 +146,24 @@ pub enum Command {
     Open(PathBuf),
     /// Open the dialog that runs a scenario.
     AskRun,
-    /// Open the dialog that reruns the plan with an extra fault at the focus.
-    AskFork,
+    /// Open or close the editor of the run's faults and settings.
+    Edit,
+    /// Open the editor with a new scenario on this kind of broker.
+    New(System),
+    /// Open the editor, and its dialog that saves the scenario as a test.
+    AskSave,
+    /// Write the file that this dialog shows, and run its test.
+    SaveTest,
+    /// Run the editor's scenario.
+    RunDraft,
+    /// Make these changes in the editor, each written `PATH=VALUE`, and run it.
+    TryFix(Vec<String>),
     /// Run `odradek likelihood` to find when the failure became likely.
     AskLikelihood,
     /// Start a job, stopping the current one.
     Run(Box<Job>),
+    /// Open the dialog that runs a scenario, with these options.
+    Prefill(Box<RunOptions>),
     /// Stop the current job.
     StopRun,
     /// Open the file dialog for a second trace.
@@ -161,6 +174,8 @@ pub enum Command {
     FirstDifference,
     /// Close the second trace.
     CloseBeside,
+    /// Close the first trace, and show the second alone.
+    KeepBeside,
     /// Open the bundled example.
     OpenExample,
     /// Rerun the plan with this fault at the focus, and show both runs side by side.
@@ -175,9 +190,20 @@ pub enum Command {
     Try(Experiment),
     /// Play up to the lesson with this index, or leave the lessons.
     Lesson(Option<usize>),
+    /// Run the experiment of the lesson that is shown.
+    TryLesson,
+    /// Apply these commands to the view as one step of the history.
+    Together(Vec<Command>),
 }
 
 impl Command {
+    /// The command that selects a partition or a queue.
+    pub(crate) fn select(channel: Channel) -> Command {
+        match channel {
+            Channel::Partition(partition) => Command::Partition(partition),
+            Channel::Queue(queue) => Command::Queue(queue),
+        }
+    }
     /// Whether the command needs files or the program `odradek`, which a browser lacks.
     pub(crate) fn needs_desktop(&self) -> bool {
         use Command as C;
@@ -188,7 +214,14 @@ impl Command {
                 | C::OpenExample
                 | C::Gallery
                 | C::AskRun
-                | C::AskFork
+                | C::Edit
+                | C::New(_)
+                | C::AskSave
+                | C::SaveTest
+                | C::RunDraft
+                | C::Prefill(_)
+                | C::TryFix(_)
+                | C::TryLesson
                 | C::AskLikelihood
                 | C::Run(_)
                 | C::StopRun

@@ -18,9 +18,21 @@ impl App {
             Command::OpenExample => self.show_example(),
             Command::Gallery => {
                 self.results = None;
+                self.editor.iter_mut().for_each(|editor| editor.is_open = false);
                 self.show_gallery();
             }
             Command::AskRun => self.open_run_dialog(None),
+            Command::Prefill(options) => {
+                self.last_options = *options;
+                self.open_run_dialog(None);
+            }
+            Command::Edit => self.toggle_editor(),
+            Command::New(system) => self.new_scenario(system),
+            Command::RunDraft => self.run_draft(),
+            Command::AskSave => self.ask_save(),
+            Command::SaveTest => self.save_test(),
+            Command::TryFix(flags) => self.change_and_run(|draft| flags.iter().try_for_each(|flag| draft.set(flag))),
+            Command::TryLesson => self.try_lesson(),
             Command::AskLikelihood => self.start_likelihood(),
             Command::Run(job) => self.start_run(*job),
             Command::StopRun => self.running = None,

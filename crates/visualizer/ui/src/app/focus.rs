@@ -4,7 +4,7 @@ use state::is_internal;
 use trace::{EventKind, Name, Partition};
 
 use crate::layout::{Thing, partitions_by_need};
-use crate::model::{Model, queue_of};
+use crate::model::{Channel, Model, queue_of};
 
 /// The current event and selection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -68,6 +68,11 @@ impl Focus {
         self.on_event(model, item.commits.unwrap_or(item.index)).on_evidence(model, violation)
     }
 
+    /// The selected queue, or else the selected partition.
+    pub(crate) fn channel(self) -> Option<Channel> {
+        self.queue.map(Channel::Queue).or(self.partition.map(Channel::Partition))
+    }
+
     /// The selector for a new fault: the selected node, or else the leader of the selected queue.
     pub(crate) fn fault_target(self) -> Option<Name> {
         self.node.or(self.queue.map(|queue| Name::new(&format!("leader({queue})"))))
@@ -89,14 +94,14 @@ fn violations_of(model: &Model, event: usize) -> impl Iterator<Item = usize> {
 /// The limit on back steps.
 const MAX_HISTORY: usize = 200;
 
-/// The navigation history of the focus.
+/// The navigation history of a focus.
 #[derive(Default, Debug)]
-pub struct History {
+pub struct History<Focus> {
     past: Vec<Focus>,
     future: Vec<Focus>,
 }
 
-impl History {
+impl<Focus: PartialEq> History<Focus> {
     /// Records the focus that a jump has just left.
     pub fn leave(&mut self, left: Focus) {
         if self.past.last() != Some(&left) {

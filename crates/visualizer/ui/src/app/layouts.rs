@@ -9,8 +9,12 @@ use crate::model::Model;
 pub enum Pane {
     /// The lists of violations, faults, nodes and topics.
     Outline,
-    /// The map of nodes, links and messages.
-    Cluster,
+    /// The run's harm with its cause and steps, the selection, and the totals.
+    Explanation,
+    /// A cell for each partition or queue.
+    Grid,
+    /// Lag, throughput, waits and counts over time.
+    Charts,
     /// The replicas of one partition, or the table of queues.
     Logs,
     /// The lanes over time.
@@ -40,7 +44,9 @@ impl Pane {
     pub fn title(self) -> &'static str {
         match self {
             Pane::Outline => "Outline",
-            Pane::Cluster => "Cluster",
+            Pane::Explanation => "Explanation",
+            Pane::Grid => "Partitions",
+            Pane::Charts => "Charts",
             Pane::Logs => "Replica logs",
             Pane::Timeline => "Timeline",
             Pane::Events => "Events",
@@ -60,6 +66,7 @@ impl Pane {
         match self {
             Pane::Logs => model.texts().contents_pane,
             Pane::Topics => model.texts().records_pane,
+            Pane::Grid => model.terms().queues,
             _ => self.title(),
         }
     }
@@ -68,7 +75,7 @@ impl Pane {
 /// A saved arrangement.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, serde::Serialize, serde::Deserialize)]
 pub enum Preset {
-    /// All panels, for tracing a violation to its cause. Shown as "Investigate".
+    /// The explanation, the map, the logs and the time. Shown as "Investigate".
     Triage,
     /// Gives the replica logs the full width.
     Log,
@@ -81,6 +88,10 @@ pub enum Preset {
     Journey,
     /// Shows the records and their readers beside the map.
     Topics,
+    /// Shows the grid of all partitions or queues, and the charts.
+    Health,
+    /// Shows every event with its causes, and all lanes.
+    Events,
 }
 
 impl Preset {
@@ -91,7 +102,11 @@ impl Preset {
     pub(crate) fn all_for(model: &Model) -> impl Iterator<Item = Preset> + use<> {
         let optional =
             [model.has_programs().then_some(Preset::Output), model.has_journeys().then_some(Preset::Journey)];
-        Preset::ALL.into_iter().chain([Preset::Log]).chain(optional.into_iter().flatten()).chain([Preset::Topics])
+        Preset::ALL.into_iter().chain([Preset::Log]).chain(optional.into_iter().flatten()).chain([
+            Preset::Topics,
+            Preset::Health,
+            Preset::Events,
+        ])
     }
 
     /// The number key that selects the preset.
@@ -103,12 +118,19 @@ impl Preset {
             Preset::Output => 4,
             Preset::Journey => 5,
             Preset::Topics => 6,
+            Preset::Health => 7,
+            Preset::Events => 8,
         }
     }
 
     /// Whether the preset shows a run as it plays, and not its single events.
     pub(crate) fn is_for_watching(self) -> bool {
-        matches!(self, Preset::Watch | Preset::Topics)
+        matches!(self, Preset::Watch | Preset::Topics | Preset::Health)
+    }
+
+    /// Whether the preset shows single events.
+    pub(crate) fn is_for_events(self) -> bool {
+        matches!(self, Preset::Events | Preset::Log | Preset::Output)
     }
 
     /// This preset, or the default one if `model` does not have it.
@@ -125,6 +147,8 @@ impl Preset {
             Preset::Watch => "Watch",
             Preset::Journey => "Journey",
             Preset::Topics => "Topics",
+            Preset::Health => "Health",
+            Preset::Events => "Events",
         }
     }
 
@@ -142,18 +166,30 @@ impl Preset {
         let mut tiles = Tiles::default();
         let root = match self {
             Preset::Triage => {
+                let [explanation, map, logs, timeline] =
+                    [Pane::Explanation, Pane::Map, Pane::Logs, Pane::Overview].map(|pane| tiles.insert_pane(pane));
+                let bottom = row(&mut tiles, &[(timeline, 0.5), (logs, 0.5)]);
+                let right = column(&mut tiles, &[(map, 0.59), (bottom, 0.41)]);
+                row(&mut tiles, &[(explanation, 0.29), (right, 0.71)])
+            }
+            Preset::Health => {
+                let [map, grid, charts, logs] =
+                    [Pane::Map, Pane::Grid, Pane::Charts, Pane::Logs].map(|pane| tiles.insert_pane(pane));
+                let top = row(&mut tiles, &[(map, 0.68), (grid, 0.32)]);
+                let bottom = row(&mut tiles, &[(charts, 0.68), (logs, 0.32)]);
+                column(&mut tiles, &[(top, 0.56), (bottom, 0.44)])
+            }
+            Preset::Events => {
                 let outline = tiles.insert_pane(Pane::Outline);
-                let cluster = tiles.insert_pane(Pane::Cluster);
                 let logs = tiles.insert_pane(Pane::Logs);
                 let inspector = tiles.insert_pane(Pane::Inspector);
                 let timeline = tiles.insert_pane(Pane::Timeline);
                 let events = tiles.insert_pane(Pane::Events);
                 let result = tiles.insert_pane(Pane::Result);
-                let middle = row(&mut tiles, &[(cluster, 0.42), (logs, 0.58)]);
                 let left = column(&mut tiles, &[(result, 0.33), (inspector, 0.67)]);
-                let centre = column(&mut tiles, &[(middle, 0.48), (timeline, 0.52)]);
+                let centre = column(&mut tiles, &[(logs, 0.45), (timeline, 0.55)]);
                 let right = column(&mut tiles, &[(outline, 0.58), (events, 0.42)]);
-                row(&mut tiles, &[(left, 0.29), (centre, 0.52), (right, 0.19)])
+                row(&mut tiles, &[(left, 0.29), (centre, 0.48), (right, 0.23)])
             }
             Preset::Log => {
                 let logs = tiles.insert_pane(Pane::Logs);
@@ -185,11 +221,10 @@ impl Preset {
                 row(&mut tiles, &[(journey, 0.62), (right, 0.38)])
             }
             Preset::Output => {
-                let [timeline, output, result, cluster, inspector] =
-                    [Pane::Timeline, Pane::Output, Pane::Result, Pane::Cluster, Pane::Inspector]
-                        .map(|pane| tiles.insert_pane(pane));
+                let [timeline, output, result, inspector] =
+                    [Pane::Timeline, Pane::Output, Pane::Result, Pane::Inspector].map(|pane| tiles.insert_pane(pane));
                 let left = column(&mut tiles, &[(timeline, 0.45), (output, 0.55)]);
-                let right = column(&mut tiles, &[(result, 0.32), (cluster, 0.3), (inspector, 0.38)]);
+                let right = column(&mut tiles, &[(result, 0.45), (inspector, 0.55)]);
                 row(&mut tiles, &[(left, 0.7), (right, 0.3)])
             }
         };
@@ -197,14 +232,17 @@ impl Preset {
     }
 }
 
-/// Builds the arrangement for one side of a comparison.
-pub fn compared(side: &str) -> Tree<Pane> {
-    let mut tiles = Tiles::default();
-    let result = tiles.insert_pane(Pane::Result);
-    let timeline = tiles.insert_pane(Pane::Timeline);
-    let logs = tiles.insert_pane(Pane::Logs);
-    let root = column(&mut tiles, &[(result, 0.18), (timeline, 0.47), (logs, 0.35)]);
-    Tree::new(egui::Id::unique(("compared", side)), root, tiles)
+/// The panels of an arrangement, from the top left.
+pub(super) fn panes_of(tree: &Tree<Pane>) -> Vec<Pane> {
+    let (mut panes, mut open) = (Vec::new(), Vec::from_iter(tree.root()));
+    while let Some(id) = open.pop() {
+        match tree.tiles.get(id) {
+            Some(Tile::Pane(pane)) => panes.push(*pane),
+            Some(Tile::Container(container)) => open.extend(Vec::from_iter(container.children()).into_iter().rev()),
+            None => {}
+        }
+    }
+    panes
 }
 
 fn row(tiles: &mut Tiles<Pane>, children: &[(TileId, f32)]) -> TileId {

@@ -4,6 +4,7 @@ pub mod apply;
 mod beside;
 pub mod command;
 mod desktop;
+pub(crate) mod editor;
 pub mod files;
 pub mod focus;
 pub mod fonts;
@@ -38,6 +39,7 @@ use egui::Ui;
 
 use crate::app::beside::Beside;
 use crate::app::command::Command;
+use crate::app::editor::Editor;
 use crate::app::layouts::Preset;
 use crate::app::recordings::Recordings;
 use crate::app::session::{AppContext, Session};
@@ -61,14 +63,18 @@ pub struct Start {
 }
 
 impl Start {
-    /// Moves `view` to the link's target. A violation, an event or a record is shown in the layout Investigate,
-    /// unless the violation has a journey.
+    /// Moves `view` to the link's target. An event is shown in the layout Events, and a violation or a record in
+    /// Investigate, unless the violation has a journey.
     fn apply(self, view: &mut ViewState, model: &Model) {
         if let Some(at) = self.at {
             if !matches!(at, At::Time(_)) {
                 // Nothing is selected yet, so select the event's node and partition.
-                let is_of_flow = matches!(at, At::Violation(number) if number <= model.journeys().count());
-                (view.preset, view.follows) = (if is_of_flow { Preset::Journey } else { Preset::Triage }, true);
+                view.preset = match at {
+                    At::Violation(number) if number <= model.journeys().count() => Preset::Journey,
+                    At::Violation(_) => Preset::Triage,
+                    _ => Preset::Events,
+                };
+                view.follows = true;
             }
             apply::apply(view, model, Command::GoTo(at));
             view.follows = false;
@@ -100,6 +106,8 @@ pub struct App {
     results: Option<crate::model::results::Results>,
     /// A second trace to compare with.
     beside: Option<Box<Beside>>,
+    /// The scenario that is being changed. It keeps its changes while it is closed.
+    editor: Option<Editor>,
     opening: Option<Opening>,
     /// The trace to open for comparison once the first one has loaded.
     pending_beside: Option<PathBuf>,
@@ -144,6 +152,7 @@ impl App {
             start_state: StartState::default(),
             welcome_dialogs: Dialogs::default(),
             running: None,
+            editor: None,
             last_options: RunOptions::default(),
             program: program(),
             applied_style: None,
@@ -205,10 +214,11 @@ impl App {
         }
         start.apply(view, model);
         view.preset = self.start_layout.take().unwrap_or(view.preset);
-        self.failure = None;
+        self.failure = model.verdict_problem().map(str::to_owned);
         self.welcome_dialogs = Dialogs::default();
         self.beside = None;
         self.session = Some(session);
+        self.close_editor_of_other_run();
     }
 
     /// Sets the path of the open trace, and loads the notes and likelihood stored next to it.
@@ -224,6 +234,19 @@ impl App {
     /// Shows the bundled example.
     pub fn show_example(&mut self) {
         self.show(Model::example(), None);
+    }
+
+    /// Whether the lesson or its experiment shows at this moment what its text says. `None` outside the lessons.
+    pub fn lesson_matches_its_text(&self) -> Option<bool> {
+        let (first, second) = (self.session.as_ref()?, self.beside.as_ref().map(|beside| &beside.session));
+        let (lesson, shown) = (&lessons::LESSONS[first.view.lesson?], second.unwrap_or(first));
+        let requirement = if second.is_some() { lesson.result_shows } else { lesson.shows };
+        Some(requirement(&lessons::Picture::at(&shown.model, shown.view.now(&shown.model))))
+    }
+
+    /// The index of the lesson that is shown.
+    pub fn lesson(&self) -> Option<usize> {
+        self.view()?.lesson
     }
 
     /// Switches to the layout Watch, and plays the open trace from its beginning. A trace with lessons plays up to the first.
@@ -323,6 +346,12 @@ impl App {
                 self.beside = None;
                 self.session.iter_mut().for_each(|session| session.view.parts_at = None);
             }
+            Command::KeepBeside => {
+                if let Some(beside) = self.beside.take() {
+                    self.session = Some(beside.session);
+                    self.run(Command::CloseBeside);
+                }
+            }
             Command::Layout(preset) => {
                 self.settings.preset = preset;
                 if let Some(session) = &mut self.session {
@@ -412,6 +441,7 @@ impl App {
                 let app = AppContext {
                     settings: &mut self.settings,
                     beside: self.beside.as_deref_mut(),
+                    editor: self.editor.as_mut().filter(|editor| editor.is_open),
                     opening: self.opening.as_ref(),
                     running: self.running.as_ref(),
                     failure: &mut self.failure,
@@ -419,6 +449,9 @@ impl App {
                 session.ui(ui, app, &mut commands, &mut beside_commands);
             }
             None if self.results.is_some() => {}
+            None if is_on_desktop && self.editor.as_ref().is_some_and(|it| it.is_open) => {
+                self.show_new_scenario(ui, &mut commands)
+            }
             None if is_on_desktop => self.show_welcome(ui, &mut commands),
             None => self.show_opening(ui, &mut commands),
         }

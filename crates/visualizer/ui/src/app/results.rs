@@ -32,13 +32,18 @@ impl App {
                 commands.extend(ui.button(text).clicked().then_some(command));
                 ui.colored_label(tokens.muted, results.folder.display().to_string());
                 if self.session.is_none() {
+                    self.running.iter().for_each(|running| panels::run::progress(ui, running, commands));
                     self.opening.iter().for_each(|opening| opening.progress(ui));
                     self.failure.iter().for_each(|failure| _ = ui.colored_label(tokens.violation_text, failure));
                 }
             });
         });
         if self.session.is_none() {
-            egui::CentralPanel::default().show(ui, |ui| panels::results::ui(results, tokens, ui, commands));
+            let frame = egui::Frame::NONE.fill(tokens.panel).inner_margin(egui::Margin::symmetric(24, 12));
+            egui::CentralPanel::default()
+                .frame(frame)
+                .show(ui, |ui| panels::results::ui(results, tokens, ui, commands));
+            panels::run::start(ui.ctx(), &mut self.welcome_dialogs.run, commands);
         }
     }
 }

@@ -2,13 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use plan::FaultType;
-use trace::{Name, Partition};
+use plan::Plan;
+use trace::Name;
 
 use crate::app::App;
 use crate::app::focus::Focus;
 use crate::model::{Likelihood, Model};
-use crate::run::{FinishedRun, Job, RunOptions, Running, Scenarios, Targets, fault_template, fork_time, variants};
+use crate::run::{FinishedRun, Job, RunOptions, Running, Scenarios, Targets, fork_time, variants};
 
 /// The state of the dialog that starts a run.
 #[derive(Default)]
@@ -35,33 +35,8 @@ impl RunDialog {
     }
 }
 
-/// The state of the dialog that reruns the plan with an extra fault.
-pub struct ForkDialog {
-    /// The name of the fault kind chosen last.
-    pub kind: &'static str,
-    /// The fault in the TOML of a scenario.
-    pub text: String,
-    /// The error from validating `text`.
-    pub problem: Option<String>,
-}
-
-impl ForkDialog {
-    /// Prefills the dialog with a crash of the selected node.
-    pub fn new(node: Option<Name>, partition: Option<Partition>) -> ForkDialog {
-        let crash = FaultType::Crash.form();
-        ForkDialog { kind: crash.name, text: fault_template(crash, node, partition), problem: None }
-    }
-
-    /// Prefills the dialog with a crash of the selected node, or of the leader of the selected partition or queue.
-    pub fn for_view(focus: Focus, model: &Model) -> ForkDialog {
-        let targets = fault_targets(focus, model);
-        let crash = targets.crash().form();
-        ForkDialog { kind: crash.name, text: targets.template(crash), problem: None }
-    }
-}
-
 /// The names for the example of a fault. A running broker replaces a target that is down, which no fault would hit.
-pub(crate) fn fault_targets(focus: Focus, model: &Model) -> Targets {
+pub(crate) fn fault_targets(focus: Focus, model: &Model, plan: &Plan) -> Targets {
     let state = model.state_at(fork_time(model, focus.event).map_or(focus.event, |at| model.index_at(at)));
     let is_up = |node: &Name| state.nodes.get(node).is_some_and(|node| node.up);
     let queue_leader = || state.queue(focus.queue?.as_str())?.leader;
@@ -70,7 +45,7 @@ pub(crate) fn fault_targets(focus: Focus, model: &Model) -> Targets {
         Some(_) => focus.fault_target(),
         None => state.nodes.keys().copied().find(|node| trace::broker_id(*node).is_some() && is_up(node)),
     };
-    Targets::of(model.plan(), target, focus.partition)
+    Targets::of(plan, target, focus.partition)
 }
 
 impl App {
@@ -142,6 +117,7 @@ impl App {
     /// Polls the current job, and opens its result when it has finished.
     pub(super) fn poll_job(&mut self, context: &egui::Context) {
         self.poll_start(context);
+        self.poll_test(context);
         let Some(running) = &mut self.running else { return };
         let Some(result) = running.poll() else {
             context.request_repaint_after(std::time::Duration::from_millis(100));
@@ -159,6 +135,8 @@ impl App {
             (Ok(()), None, None) if job.sweep.is_some() => self.on_sweep_finished(job, ran),
             (Ok(()), None, None) => match self.folders_of(ran).as_slice() {
                 [first, second, ..] => self.open_both(first, second),
+                // A run that a point of a sweep has started leads back to that sweep.
+                [folder] if self.session.is_none() => self.load(folder, false),
                 folders => folders.iter().for_each(|folder| self.open(folder)),
             },
         }

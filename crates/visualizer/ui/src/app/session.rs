@@ -12,8 +12,9 @@ use crate::app::Settings;
 use crate::app::apply;
 use crate::app::beside::Beside;
 use crate::app::command::Command;
+use crate::app::editor::Editor;
 use crate::app::fonts;
-use crate::app::layouts::{Pane, Preset};
+use crate::app::layouts::{self, Pane, Preset};
 use crate::app::story::Story;
 use crate::app::view::ViewState;
 use crate::app::welcome::Opening;
@@ -21,6 +22,9 @@ use crate::layout::Thing;
 use crate::model::{At, FocusLink, Follower, Likelihood, Model, OwnNotes};
 use crate::panels::{self, Scene};
 use crate::run::Running;
+
+/// A narrower window shows one panel at a time. In points.
+const MIN_TILED_WIDTH: f32 = 800.0;
 
 /// An open trace.
 pub(super) struct Session {
@@ -92,10 +96,12 @@ impl Session {
         let result = self.view.result(&self.model);
         let life = self.view.life(&self.model);
         let figures = self.view.figures(&self.model);
+        let state = self.model.state_at(self.view.focus.event);
         let scene = Scene {
             model: &self.model,
             view: &self.view,
-            state: self.model.state_at(self.view.focus.event),
+            channels: self.model.channels(&state),
+            state,
             rows,
             inspection,
             result,
@@ -117,7 +123,7 @@ impl Session {
         commands: &mut Vec<Command>,
         beside_commands: &mut Vec<Command>,
     ) {
-        let AppContext { settings, beside, opening, running, failure } = app;
+        let AppContext { settings, beside, editor, opening, running, failure } = app;
         self.set_language(ui.ctx(), &settings.language);
         let mut dialogs = std::mem::take(&mut self.view.overlays.dialogs);
         let is_dialog_open = dialogs.any() || self.view.overlays.help;
@@ -126,6 +132,9 @@ impl Session {
         let (scene, story) = self.scene();
         if scene.view.lesson.is_none() {
             show_bars(&scene, if beside.is_some() { None } else { Some(story) }, ui, commands);
+            if let Some(editor) = editor {
+                panels::editor::ui(editor, Some(&scene), scene.tokens, ui, commands);
+            }
             panels::lesson::offer(&scene, ui, commands);
             if !preset.is_for_watching() {
                 egui::Panel::bottom("caption").show(ui, |ui| panels::shell::caption(&scene, ui));
@@ -149,7 +158,12 @@ impl Session {
                 let mut rects = BTreeMap::new();
                 let ground = egui::Frame::NONE.fill(scene.tokens.ground);
                 egui::CentralPanel::default().frame(ground).show(ui, |ui| {
-                    tree.ui(&mut Panes { scene: &scene, commands, rects: &mut rects }, ui);
+                    let mut panes = Panes { scene: &scene, commands, rects: &mut rects };
+                    if ui.available_width() < MIN_TILED_WIDTH {
+                        panes.show_one_of(&layouts::panes_of(tree), ui);
+                    } else {
+                        tree.ui(&mut panes, ui);
+                    }
                 });
                 rects
             }
@@ -190,6 +204,8 @@ impl Session {
 pub(super) struct AppContext<'a> {
     pub settings: &'a mut Settings,
     pub beside: Option<&'a mut Beside>,
+    /// The editor, while it is open.
+    pub editor: Option<&'a mut Editor>,
     pub opening: Option<&'a Opening>,
     pub running: Option<&'a Running>,
     pub failure: &'a mut Option<String>,
@@ -244,19 +260,36 @@ pub(super) struct Panes<'a, 'b> {
     pub rects: &'a mut BTreeMap<Pane, egui::Rect>,
 }
 
-impl egui_tiles::Behavior<Pane> for Panes<'_, '_> {
-    fn pane_ui(&mut self, ui: &mut Ui, _: egui_tiles::TileId, pane: &mut Pane) -> UiResponse {
-        let rect = ui.max_rect();
-        self.rects.insert(*pane, rect);
-        ui.painter().rect_filled(rect, 0.0, self.scene.tokens.panel);
-        let heading = panels::heading(ui, pane.title_for(self.scene.model), "", self.scene.tokens);
+impl Panes<'_, '_> {
+    /// Paints a row of tabs, and the chosen panel below it.
+    fn show_one_of(&mut self, panes: &[Pane], ui: &mut Ui) {
+        let id = egui::Id::unique(("shown panel", self.scene.view.preset.name()));
+        let chosen = ui.data(|data| data.get_temp(id)).filter(|pane| panes.contains(pane));
+        let Some(mut chosen) = chosen.or(panes.first().copied()) else { return };
+        ui.painter().rect_filled(ui.max_rect(), 0.0, self.scene.tokens.panel);
+        egui::Frame::NONE.inner_margin(4).show(ui, |ui| {
+            ui.horizontal_wrapped(|ui| {
+                ui.spacing_mut().button_padding = egui::vec2(8.0, 6.0);
+                for pane in panes {
+                    ui.selectable_value(&mut chosen, *pane, pane.title_for(self.scene.model));
+                }
+            });
+        });
+        ui.data_mut(|data| data.insert_temp(id, chosen));
+        self.rects.insert(chosen, ui.available_rect_before_wrap());
+        self.show_contents(chosen, ui);
+    }
+
+    fn show_contents(&mut self, pane: Pane, ui: &mut Ui) {
         let inner = ui.available_rect_before_wrap().shrink2(egui::vec2(4.0, 2.0));
         ui.scope_builder(egui::UiBuilder::new().max_rect(inner).id_salt(pane.title()), |ui| {
             ui.set_clip_rect(inner.intersect(ui.clip_rect()));
             let (scene, commands) = (self.scene, &mut *self.commands);
             match pane {
                 Pane::Outline => panels::outline::ui(scene, ui, commands),
-                Pane::Cluster => panels::cluster::ui(scene, ui, commands),
+                Pane::Explanation => panels::explanation::ui(scene, ui, commands),
+                Pane::Grid => panels::grid::ui(scene, ui, commands),
+                Pane::Charts => panels::charts::ui(scene, ui, commands),
                 Pane::Logs => (scene.panels().contents)(scene, ui, commands),
                 Pane::Timeline => panels::timeline::ui(scene, ui, commands),
                 Pane::Events => panels::events::ui(scene, ui, commands),
@@ -270,6 +303,16 @@ impl egui_tiles::Behavior<Pane> for Panes<'_, '_> {
                 Pane::Output => panels::output::ui(scene, ui, commands),
             }
         });
+    }
+}
+
+impl egui_tiles::Behavior<Pane> for Panes<'_, '_> {
+    fn pane_ui(&mut self, ui: &mut Ui, _: egui_tiles::TileId, pane: &mut Pane) -> UiResponse {
+        let rect = ui.max_rect();
+        self.rects.insert(*pane, rect);
+        ui.painter().rect_filled(rect, 0.0, self.scene.tokens.panel);
+        let heading = panels::heading(ui, pane.title_for(self.scene.model), "", self.scene.tokens);
+        self.show_contents(*pane, ui);
         if heading.drag_started() { UiResponse::DragStarted } else { UiResponse::None }
     }
 

@@ -20,7 +20,8 @@ pub struct Settings {
     /// The layout that the user chose last. Versions without Watch saved theirs as `preset`, which is ignored.
     #[serde(rename = "layout")]
     pub preset: Preset,
-    /// The panel arrangement of each preset, as the user left it.
+    /// The panel arrangement of each preset, as the user left it. Versions with other panels saved theirs as `layouts`.
+    #[serde(rename = "arrangements")]
     pub layouts: BTreeMap<Preset, Tree<Pane>>,
     /// Whether the user has started the tour.
     pub tour_seen: bool,

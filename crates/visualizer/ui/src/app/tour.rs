@@ -15,7 +15,7 @@ pub struct Step {
 impl Step {
     /// The layout that has the step's panel.
     pub(crate) fn preset(&self) -> Preset {
-        if self.pane == Some(Pane::Inspector) { Preset::Triage } else { Preset::Watch }
+        if self.pane == Some(Pane::Explanation) { Preset::Triage } else { Preset::Watch }
     }
 }
 
@@ -46,14 +46,14 @@ pub const STEPS: &[Step] = &[
     },
     Step {
         title: "Find the cause",
-        text: "The layout Investigate shows every event, and the inspector lists its causes back to a fault. \
-               If a run has a violation, \"Show me why\" leads here.",
-        pane: Some(Pane::Inspector),
+        text: "The layout Investigate says what harm was done, and lists the steps that led to it. Click a step to see \
+               that moment. If a run has a violation, \"Show me why\" leads here.",
+        pane: Some(Pane::Explanation),
     },
     Step {
         title: "Break it yourself",
         text: "Right-click a node on the map to crash, pause or cut it off at this moment, and compare both runs. \
-               ? shows the keys and the legend, and Ctrl+K finds every command.",
+               Edit changes any fault or setting, and saves the run as a test. ? shows the keys.",
         pane: Some(Pane::Map),
     },
 ];

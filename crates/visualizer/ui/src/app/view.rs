@@ -13,7 +13,8 @@ use crate::app::files::FileDialog;
 use crate::app::focus::{Focus, History};
 use crate::app::layouts::{Pane, Preset};
 use crate::app::narrative::Narrative;
-use crate::app::runs::{ForkDialog, RunDialog};
+use crate::app::runs::RunDialog;
+use crate::layout::charts::{Chart, charts};
 use crate::layout::{
     Axis, EventRows, Inspection, Lanes, QueueLanes, RangeSummary, ResultTable, Thing, View, queue_lanes, range_summary,
     result_table,
@@ -81,16 +82,13 @@ pub struct Dialogs {
     pub note: Option<String>,
     /// The dialog that starts a run.
     pub run: Option<RunDialog>,
-    /// The dialog that reruns the plan with an extra fault.
-    pub fork: Option<ForkDialog>,
 }
 
 impl Dialogs {
     /// Whether any dialog is open.
     pub fn any(&self) -> bool {
-        let Dialogs { palette, time, file, record, note, run, fork } = self;
-        let runs = run.is_some() || fork.is_some();
-        palette.is_some() || time.is_some() || file.is_some() || record.is_some() || note.is_some() || runs
+        let Dialogs { palette, time, file, record, note, run } = self;
+        palette.is_some() || time.is_some() || file.is_some() || record.is_some() || note.is_some() || run.is_some()
     }
 }
 
@@ -111,14 +109,17 @@ type QueueLanesKey = (View, Option<Name>, usize);
 /// large trace gets its new lines some time after their events.
 type NarrativeKey = (String, usize, usize);
 
+/// The cache key of the charts: the selected partition, and the number of events in the trace.
+type ChartsKey = (Option<Partition>, usize);
+
 /// The focus, playback state, view options and cached layouts of an open trace.
 pub struct ViewState {
     /// The current event and selection.
     pub focus: Focus,
     /// Whether the selected node and partition follow the focused event.
     pub follows: bool,
-    /// Earlier focuses, for going back and forward.
-    pub history: History,
+    /// Earlier focuses with their layouts, for going back and forward.
+    pub history: History<(Focus, Preset)>,
     /// Whether playback is running.
     pub playing: bool,
     /// Simulated seconds per second, from 0.01 to 1000. With automatic speed, the factor by which that is multiplied.
@@ -153,7 +154,7 @@ pub struct ViewState {
     pub sliced: BTreeSet<usize>,
     /// Partitions whose lanes come first.
     pub pinned: BTreeSet<Partition>,
-    /// Nodes that are not shown.
+    /// The nodes whose lanes are not shown.
     pub hidden: BTreeSet<Name>,
     /// The current layout.
     pub preset: Preset,
@@ -184,6 +185,7 @@ pub struct ViewState {
     /// The cached history of the selected message, keyed by the number of events in the trace.
     message: RefCell<Option<(usize, Rc<MessageHistory>)>>,
     narrative: RefCell<Option<(NarrativeKey, Rc<Narrative>)>>,
+    charts: RefCell<Option<(ChartsKey, Rc<[Chart]>)>>,
 }
 
 impl ViewState {
@@ -228,6 +230,7 @@ impl ViewState {
             queue_lanes: RefCell::default(),
             message: RefCell::default(),
             narrative: RefCell::default(),
+            charts: RefCell::default(),
         };
         view.focus = view.focus.with_default_selection(model);
         view.focus = match model.leading_violation() {
@@ -259,6 +262,18 @@ impl ViewState {
         let (mut cache, key) = (self.narrative.borrow_mut(), (self.language.clone(), story.len(), model.len()));
         cache.take_if(|(cached_key, _)| *cached_key != key);
         Rc::clone(&cache.get_or_insert_with(|| (key, Rc::new(Narrative::new(model, story)))).1)
+    }
+
+    /// The charts, cached until the selected partition changes or the trace grows.
+    pub(crate) fn charts(&self, model: &Model) -> Rc<[Chart]> {
+        let (mut cache, key) = (self.charts.borrow_mut(), (self.focus.partition, model.len()));
+        cache.take_if(|(cached_key, _)| *cached_key != key);
+        Rc::clone(&cache.get_or_insert_with(|| (key, charts(model, self.focus.partition).into())).1)
+    }
+
+    /// Whether the last frame had any of these panels.
+    pub(crate) fn shows_any(&self, panes: &[Pane]) -> bool {
+        panes.iter().any(|pane| self.places.contains_key(pane))
     }
 
     /// The rows of the event list.

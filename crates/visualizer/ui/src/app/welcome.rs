@@ -52,6 +52,19 @@ impl App {
         panels::run::start(ui.ctx(), &mut self.welcome_dialogs.run, commands);
     }
 
+    /// Draws the editor, and beside it the text of its scenario until that has run.
+    pub(super) fn show_new_scenario(&mut self, ui: &mut Ui, commands: &mut Vec<Command>) {
+        let (Some(editor), tokens) = (&mut self.editor, self.settings.theme.tokens()) else { return };
+        panels::editor::ui(editor, None, tokens, ui, commands);
+        let frame = egui::Frame::NONE.fill(tokens.ground).inner_margin(24.0);
+        egui::CentralPanel::default().frame(frame).show(ui, |ui| {
+            self.running.iter().for_each(|running| panels::run::progress(ui, running, commands));
+            self.opening.iter().for_each(|opening| opening.progress(ui));
+            self.failure.iter().for_each(|failure| _ = ui.colored_label(tokens.violation_text, failure));
+            panels::editor::show_text(editor, tokens, ui);
+        });
+    }
+
     /// Draws the progress of the trace that is loading, or else the reason why it cannot be opened.
     pub(super) fn show_opening(&self, ui: &mut Ui, commands: &mut Vec<Command>) {
         egui::CentralPanel::default().show(ui, |ui| {

@@ -2,12 +2,16 @@
 //! egui.
 
 pub(crate) mod activemq;
-mod cluster;
+pub(crate) mod charts;
+pub(crate) mod counts;
+pub(crate) mod forms;
+pub(crate) mod grid;
 mod inspector;
 pub(crate) mod kafka;
 mod lanes;
 pub mod map;
 mod members;
+pub(crate) mod moments;
 mod queue;
 pub(crate) mod rabbitmq;
 mod range;
@@ -23,7 +27,6 @@ pub(crate) mod topics;
 mod traffic;
 mod view;
 
-pub use cluster::{Badge, Flight, Hull, Link, Ring, RingNode, cluster, cluster_at};
 pub use inspector::{Inspection, WhyStep, inspect};
 pub use kafka::controllers::{ControllerLane, controller_lane, is_controller};
 pub use kafka::groups::{GroupLanes, OwnerBlock, OwnerLane, Rebalance, group_lanes};
@@ -36,10 +39,8 @@ pub use kafka::partitions::{IsrLane, IsrSegment, LeaderBlock, LeaderLane, isr_la
 pub use kafka::transactions::{TransactionBlock, TransactionLane, transaction_lanes};
 pub use lanes::Lanes;
 pub(crate) use members::MemberState;
-pub use queue::cluster::{CHIP_HEIGHT, Chip, NAME_HEIGHT, chips};
 pub use queue::lanes::{DepthColumn, PeriodLane, QueueLane, QueueLanes, queue_lanes};
 pub use queue::table::{MemberRole, QueueDetails, QueueMember, QueueRow, queue_details, queue_rows};
-pub use rabbitmq::cluster::chip_limit;
 pub use range::{RangeSummary, range_summary};
 pub use record::{FateLabel, describe_fates};
 pub use result::{ResultRow, ResultTable, result_table};

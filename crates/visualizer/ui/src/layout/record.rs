@@ -13,8 +13,19 @@ pub struct FateLabel {
     pub bad: bool,
 }
 
-/// Returns one line per reader, or a single line if the record has no readers or was not acknowledged.
+/// Returns the record's loss and the flows that it has violated, and then its fate for each reader.
 pub fn describe_fates(life: &Life) -> Vec<FateLabel> {
+    let mut harms = Vec::new();
+    // A reader may have processed the record before it was lost.
+    if life.lost && !life.fates.is_empty() && life.fates.iter().all(|it| it.fate != Fate::Lost) {
+        harms.push("lost: acknowledged, and no longer stored".to_owned());
+    }
+    harms.extend(life.flow_failures.iter().map(|it| format!("flow {}: {}", it.flow, it.result)));
+    harms.into_iter().map(|words| FateLabel { words, bad: true }).chain(describe_readers(life)).collect()
+}
+
+/// Returns one line per reader, or a single line if the record has no readers or was not acknowledged.
+fn describe_readers(life: &Life) -> Vec<FateLabel> {
     let events_newest_first = life.steps.iter().rev().map(|step| step.what);
     let outcome =
         events_newest_first.clone().find(|event| matches!(event, LifeEvent::Failed(_) | LifeEvent::Unknown(_)));
@@ -39,9 +50,11 @@ fn describe_reader_fate(fate: &ReaderFate) -> FateLabel {
         // The report's wording for these two fates is plural.
         Fate::Superseded => "replaced by a newer value of its key",
         Fate::TopicDeleted => "deleted with its topic",
+        Fate::Committed => "fetched and committed",
         fate => fate.label(),
     };
     let group = if fate.is_group { "group " } else { "" };
-    let good = matches!(fate.fate, Fate::Processed | Fate::Unread | Fate::Superseded | Fate::TopicDeleted);
+    let good =
+        matches!(fate.fate, Fate::Processed | Fate::Committed | Fate::Unread | Fate::Superseded | Fate::TopicDeleted);
     FateLabel { words: format!("for {group}{}: {text}", fate.reader), bad: !good }
 }

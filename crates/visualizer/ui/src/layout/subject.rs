@@ -102,7 +102,7 @@ fn describe_node(model: &Model, state: &ClusterState, node: Name) -> Subject {
             facts.push(fact("owns", format_list(client.membership.owned.iter())));
         }
     }
-    let (words, severity) = condition(state, node);
+    let (words, severity) = condition(model, state, node);
     let trouble = trouble(model, state.obstacle_of_node(node).filter(|_| severity > Severity::Normal));
     Subject { title: format!("node {node}"), trouble: trouble.map(|(_, event)| (words, event)), facts }
 }

@@ -6,8 +6,8 @@ use trace::Name;
 use super::map::content::Exchange;
 use super::timeline::row::Row;
 use super::timeline::rows::Options;
-use super::{QueueLanes, ResultRow, RingNode, View};
-use crate::model::{Model, Periods, QueueHistory, Queues};
+use super::{QueueLanes, ResultRow, View};
+use crate::model::{Model, Periods, QueueHistory, Queues, Wait};
 
 /// Property names and values, for the inspector.
 type Facts = Vec<(String, String)>;
@@ -16,8 +16,8 @@ type LeaderRows = (Vec<Row>, usize);
 
 /// The parts of the layouts that depend on the kind of broker.
 pub(crate) struct Layouts {
-    /// Moves the nodes of the panel Cluster from their default positions, within a width and a height.
-    pub arrange_nodes: fn(&mut [RingNode], f32, f32),
+    /// The obstacle that keeps a service waiting in a state, if one is visible there.
+    pub obstacle_of_wait: fn(&Model, &ClusterState, service: Name, &Wait) -> Option<String>,
     /// A running node's role on the map.
     pub node_role: fn(&ClusterState, Name) -> Option<String>,
     /// The problem that a running node has noticed itself.

@@ -96,46 +96,6 @@ fn frames_are_arrows_below_the_limit_and_columns_above_it() {
 }
 
 #[test]
-fn the_ring_marks_the_cut_node_its_links_and_messages() {
-    let model = Model::example();
-    let index = model.outline().faults[0].index + 50;
-    let ring = cluster(&model, &model.state_at(index), index, 400.0, 300.0);
-    let node = |name: &str| ring.nodes.iter().position(|node| node.name == Name::new(name)).unwrap();
-    assert_eq!(ring.nodes[node("broker-1")].badges.len(), 1);
-    let link = |a: usize, b: usize| ring.links.iter().find(|link| (link.a, link.b) == (a.min(b), a.max(b)));
-    let cut = link(node("broker-1"), node("broker-2")).unwrap();
-    assert!(cut.cut_ab && cut.cut_ba);
-    assert!(link(node("broker-1"), node("order-service-0")).is_none_or(|link| !link.cut_ab && !link.cut_ba));
-    assert_eq!(ring.hulls.iter().map(|hull| &hull.nodes[..]).collect::<Vec<_>>(), [[node("broker-1")]]);
-    assert!(ring.nodes.iter().all(|node| node.named && !["setup", "auditor"].contains(&node.name.as_str())));
-    assert!(ring.nodes.iter().filter(|node| node.controller).count() == 1);
-    for node in &ring.nodes {
-        assert!((0.0..=400.0).contains(&node.x) && (0.0..=300.0).contains(&node.y), "{node:?}");
-    }
-    let later = cluster(&model, &model.state_at(20_000), 20_000, 400.0, 300.0);
-    for (before, after) in ring.nodes.iter().zip(&later.nodes) {
-        assert_eq!((before.x, before.y), (after.x, after.y));
-    }
-}
-
-#[test]
-fn a_one_way_cut_marks_one_direction_and_drops_its_message() {
-    let mut builder = TraceBuilder::new();
-    for broker in 1..=2 {
-        builder.emit(&format!("broker-{broker}"), 0, EventKind::NodeStarted { incarnation: 0 });
-    }
-    let sent = builder.frame("broker-1", "broker-2", 1, 0);
-    let cut = builder.fault("cut", "partition", "broker-1 -> broker-2");
-    builder.emit("broker-1", cut, EventKind::FrameDropped(frame("broker-2", 1)));
-    let model = builder.model();
-    let ring = cluster(&model, &model.state_at(3), 3, 300.0, 300.0);
-    assert_eq!(ring.links.iter().map(|link| (link.cut_ab, link.cut_ba)).collect::<Vec<_>>(), [(true, false)]);
-    let message = ring.messages[0];
-    assert_eq!((message.index, message.fate), (sent as usize - 1, Fate::Dropped));
-    assert!((message.progress - 0.5).abs() < 1e-6);
-}
-
-#[test]
 fn event_rows_cover_the_requested_range_and_map_back_to_events() {
     let model = Model::example();
     let all = EventRows::all(&model);

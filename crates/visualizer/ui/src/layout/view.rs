@@ -171,7 +171,7 @@ impl View {
     pub fn clamp(&mut self, model: &Model) {
         let (low, high) = View::bounds(model, self.axis);
         let length = (self.to - self.from).clamp(min_length(self.axis), high - low);
-        self.from = self.from.clamp(low, high - length);
+        self.from = self.from.min(high - length).max(low);
         self.to = self.from + length;
     }
 

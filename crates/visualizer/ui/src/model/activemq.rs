@@ -8,6 +8,8 @@ use super::{Awaited, Indexing, Model, queue};
 pub(crate) const INDEXING: Indexing = Indexing {
     recognizes: |_, state| state.queueing.store.is_in_use(),
     initial_state: queue::initial_state,
+    channels: super::queue::conditions::channels,
+    losses: |_| Vec::new(),
     stores: &[STORE_NODE],
     push,
     waits: |model, service| model.queues.waits.of(service, model.last_state(), Awaited::Acceptance),

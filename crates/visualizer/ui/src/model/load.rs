@@ -274,7 +274,7 @@ fn read(input: impl Read + Send, counters: &Counters) -> Result<(Model, Option<R
         });
         build_model(header, &parsed, counters)
     });
-    model.set_problem(describe_problem(problem, is_compressed)?);
+    model.finish_reading(describe_problem(problem, is_compressed)?);
     end.byte += header_bytes;
     Ok((model, if is_compressed { None } else { Some(end) }))
 }

@@ -6,6 +6,7 @@
 pub(crate) mod activemq;
 mod activity;
 mod comparison;
+mod conditions;
 mod effects;
 mod facts;
 mod flights;
@@ -17,6 +18,7 @@ mod life;
 mod likelihood;
 mod link;
 mod load;
+mod losses;
 mod notes;
 mod outline;
 mod programs;
@@ -29,6 +31,7 @@ pub(crate) mod results;
 mod search;
 mod services;
 mod story;
+pub(crate) mod sweep;
 mod system;
 mod tally;
 mod traffic;
@@ -45,21 +48,24 @@ use trace::{Event, EventId, EventKind, Header, Name, Partition};
 
 pub(crate) use activity::{Activity, Interval};
 pub use comparison::{Divergence, first_divergence};
+pub use conditions::ChannelCounts;
+pub(crate) use conditions::{ChannelState, Condition};
 pub use facts::{Class, Severity, classify};
 pub use figures::kafka::LeaderSpan;
 pub use figures::kafka::life::{AbortReason, LifeEvent, LifeStep, RecordId};
-pub use flights::{Fate, Flying};
+pub use flights::Fate;
 pub use follow::Follower;
 pub use history::{Downtime, History};
 pub use index::{BLOCK, Index};
 pub use kafka::groups::{Generation, GroupHistory, Groups, Owned};
 pub use kafka::history::{ControllerSpan, IsrStep, Removal};
 pub use kafka::transactions::{Transaction, Transactions};
-pub use life::{Life, ReaderFate};
+pub use life::{FlowFailure, Life, ReaderFate};
 pub use likelihood::{Likelihood, LikelyJump, LikelyPoint};
 pub use link::{At, FocusLink};
 pub(crate) use load::load_in_steps;
 pub use load::{LoadError, Loaded, Loading, Progress, load, parse_bytes};
+pub(crate) use losses::{Loss, Losses};
 pub use notes::{OwnNote, OwnNotes};
 pub use outline::{FaultItem, MarkItem, NodeItem, NodeRole, Outline, TopicItem, ViolationItem};
 pub use programs::{ProgramRole, Programs};
@@ -75,6 +81,7 @@ pub use tally::{Counted, Latency, Tallies};
 pub use traffic::*;
 
 use crate::system::Support;
+use conditions::Conditions;
 use effects::Effects;
 use flights::Flights;
 use story::StoryFold;
@@ -134,6 +141,10 @@ pub struct Model {
     /// The indexes of the `ResourceUsed` events of each node and resource.
     measurements: Measurements,
     lag: Lag,
+    conditions: Conditions,
+    /// `None` without a verdict that has counted them.
+    losses: Option<Losses>,
+    verdict_problem: Option<String>,
     story: Mutex<StoryFold>,
     record: Option<RunRecord>,
     outcome: Option<Outcome>,
@@ -166,6 +177,9 @@ impl Model {
             measurements: Measurements::new(),
             services: Services::new(plan.as_ref()),
             lag: Lag::new(plan.as_ref()),
+            conditions: Conditions::new(plan.as_ref()),
+            losses: None,
+            verdict_problem: None,
             story: Mutex::new(StoryFold::new(plan.as_ref())),
             plan,
             system,
@@ -250,6 +264,7 @@ impl Model {
         }
         self.services.push((index, event), outages, self.frames.state(), &self.transactions);
         self.services.sample_lag(self.frames.state(), &self.lag);
+        self.sample_conditions();
     }
 
     pub(crate) fn measurements(&self) -> &Measurements {
@@ -262,6 +277,13 @@ impl Model {
 
     pub(crate) fn set_problem(&mut self, problem: Option<String>) {
         self.problem = problem;
+    }
+
+    /// Notes the error that ended reading. A file can also be cut between two lines, and then only lacks the run's end.
+    pub(crate) fn finish_reading(&mut self, problem: Option<String>) {
+        // The trace of a served cluster has no plan, and no event at its end.
+        let lacks_end = !self.header.plan.is_empty() && !self.index.kind_names().any(|name| name == "RunEnded");
+        self.problem = problem.or_else(|| lacks_end.then(|| "the file ends before the run does".to_owned()));
     }
 
     /// The first line of the file.
@@ -329,8 +351,18 @@ impl Model {
 
     /// The cluster after the first `count` events.
     pub fn state_after(&self, count: usize) -> Arc<ClusterState> {
+        let count = count.min(self.events.len());
         let mut last_state_requested =
             self.last_state_requested.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        // Playback moves on by a few events, which is much cheaper than a copy of a large cluster.
+        if let Some((folded, state)) = last_state_requested.as_mut()
+            && let Some(events) = self.events.get(*folded..count).filter(|it| it.len() < self.frames.interval())
+            && let Some(unshared) = Arc::get_mut(state)
+        {
+            events.iter().for_each(|event| unshared.apply(event));
+            *folded = count;
+            return Arc::clone(state);
+        }
         let state = self.frames.state_after(
             &self.events,
             count,
@@ -445,11 +477,6 @@ impl Model {
     /// The lists of the outline panel.
     pub fn outline(&self) -> &Outline {
         &self.outline
-    }
-
-    /// The frames in flight at `time` (ns). `index` is the last event at or before that time.
-    pub fn flying(&self, index: usize, time: u64) -> Vec<Flying> {
-        self.flights.at(self, index, time)
     }
 
     /// The event that delivered or dropped a sent frame, if the trace has it.

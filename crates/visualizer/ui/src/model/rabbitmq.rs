@@ -7,6 +7,8 @@ use super::{Awaited, Indexing, Model, queue};
 pub(crate) const INDEXING: Indexing = Indexing {
     recognizes: |event, state| matches!(event.kind, trace::queue_events!()) && !state.queueing.store.is_in_use(),
     initial_state: queue::initial_state,
+    channels: super::queue::conditions::channels,
+    losses: |_| Vec::new(),
     stores: &[],
     push,
     waits: |model, service| model.queues.waits.of(service, model.last_state(), Awaited::Confirm),

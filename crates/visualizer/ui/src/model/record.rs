@@ -29,6 +29,8 @@ pub struct RunRecord {
     pub reason: String,
     /// The counts of lost, duplicated and reordered records.
     pub records: RecordCounts,
+    /// The id of the trace's last event. 0 if the file does not say.
+    pub events: u64,
 }
 
 /// The counts of a run's record anomalies.
@@ -61,18 +63,48 @@ pub(super) fn read_verdict(folder: &Path) -> Option<String> {
 }
 
 impl Model {
-    /// Takes the text of a `verdict.json`, unless it is invalid or belongs to another run.
+    /// Takes the text of a `verdict.json`. One that is invalid or belongs to another run becomes [`Model::verdict_problem`].
     pub(crate) fn set_verdict(&mut self, text: &str) {
-        let is_own = |record: &RunRecord| record.scenario == self.header.scenario && record.seed == self.header.seed;
-        self.record = serde_json::from_str(text).ok().filter(is_own);
+        let record = self.read_own_record(text);
+        self.verdict_problem = record.as_ref().err().map(|problem| {
+            format!(
+                "verdict.json is not used, because {problem}. Open the trace with the verdict.json of its own folder."
+            )
+        });
+        self.record = record.ok();
         self.outcome = self.record.as_ref().and_then(|_| results::json::read_outcome(text).ok());
         self.verdict = self.record.as_ref().and(results::VerdictFile::from_json(text.as_bytes()).ok());
         self.figures = self.record.as_ref().and_then(|_| Some(Figures::of(&serde_json::from_str(text).ok()?)));
+        self.losses = self.find_losses();
+    }
+
+    fn read_own_record(&self, text: &str) -> Result<RunRecord, String> {
+        let record: RunRecord = serde_json::from_str(text).map_err(|error| format!("it is damaged ({error})"))?;
+        if record.scenario != self.header.scenario || record.seed != self.header.seed {
+            return Err(format!("it is of {:?} with seed {}", record.scenario, record.seed));
+        }
+        // The variants of a scenario have the same name and seed.
+        let last = self.events.last().map_or(0, |event| event.id.0);
+        let is_same_length = record.events == last || (self.problem.is_some() && record.events > last);
+        if record.events != 0 && !is_same_length {
+            return Err(format!("it is of a run with {} events, and this one has {last}", record.events));
+        }
+        Ok(record)
+    }
+
+    /// The reason why the `verdict.json` that came with the trace was refused.
+    pub(crate) fn verdict_problem(&self) -> Option<&str> {
+        self.verdict_problem.as_deref()
     }
 
     /// The harm, the cause and the fix. A run that passes has them too if its scenario expects or allows the harm.
     pub(crate) fn explanation(&self) -> Option<&Explanation> {
         self.verdict.as_ref()?.explanation.as_ref()
+    }
+
+    /// The file or the built-in name of the run's scenario.
+    pub(crate) fn source(&self) -> Option<&str> {
+        self.verdict.as_ref()?.source.as_deref()
     }
 
     /// The explanation of a run that has failed.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use trace::{Event, EventKind};
 
-use super::{Model, RecordId, text_of};
+use super::{FocusLink, Model, RecordId, text_of};
 
 /// The limit on search results.
 pub const MAX_RECORDS: usize = 200;
@@ -46,13 +46,14 @@ impl RecordSearch {
     /// Searches the next part of the trace, restarting if `text` has changed. Returns whether more remains to be
     /// searched.
     pub fn advance(&mut self, model: &Model) -> bool {
-        let text = self.text.trim().to_lowercase();
+        let text = normalize(&self.text);
         if self.normalized_query != text {
             *self = RecordSearch {
                 text: std::mem::take(&mut self.text),
                 normalized_query: text.clone(),
                 ..Default::default()
             };
+            self.add_losses(model);
             self.add_offsets(model);
             self.with_id = events_with_id(model, &text);
         }
@@ -73,6 +74,13 @@ impl RecordSearch {
         self.found.len() < MAX_RECORDS && records.next().is_some()
     }
 
+    /// Adds the lost records if the query is `lost`.
+    fn add_losses(&mut self, model: &Model) {
+        let Some(losses) = model.losses().filter(|_| self.normalized_query == "lost") else { return };
+        let records = losses.records.iter().filter_map(|loss| loss.record).take(MAX_RECORDS);
+        self.found.extend(records.filter(|record| self.found_set.insert(*record)));
+    }
+
     /// Adds the records stored at any offset in the query.
     fn add_offsets(&mut self, model: &Model) {
         let words: Vec<Word> = self.normalized_query.split_whitespace().map(Word::of).collect();
@@ -85,6 +93,14 @@ impl RecordSearch {
             }
         }
         self.found.truncate(MAX_RECORDS);
+    }
+}
+
+/// Lowers the case of a query, and splits a link such as `orders/0:283` into its partition and its offset.
+fn normalize(query: &str) -> String {
+    match query.trim().parse() {
+        Ok(FocusLink::Offset(partition, offset)) => format!("{partition} {offset}").to_lowercase(),
+        _ => query.trim().to_lowercase(),
     }
 }
 

@@ -7,6 +7,8 @@ use results::json::Json;
 use results::page::{Page, locate_run};
 use results::sweep::{Line, RESULTS};
 
+use super::sweep::Sweep;
+
 /// The size from which a file of results is refused, in bytes.
 const MAX_BYTES: u64 = 256 << 20;
 
@@ -14,6 +16,8 @@ const MAX_BYTES: u64 = 256 << 20;
 pub(crate) struct Results {
     pub folder: PathBuf,
     pub pages: Vec<Page>,
+    /// The figures of the sweep, whose page is the last.
+    pub sweep: Option<Sweep>,
 }
 
 impl Results {
@@ -43,7 +47,8 @@ impl Results {
         if pages.is_empty() {
             Err(format!("{} has no results yet", folder.display()))
         } else {
-            Ok(Results { folder: folder.into(), pages })
+            let sweep = (!lines.is_empty()).then(|| Sweep::new(folder, &lines, locate));
+            Ok(Results { folder: folder.into(), pages, sweep })
         }
     }
 }

@@ -64,6 +64,8 @@ pub struct Reader {
     pub service: Name,
     /// Samples of the time (ns) and the lag, as [`Model::total_lag`](super::Model::total_lag) gives it.
     pub lag: Vec<(u64, i64)>,
+    /// The same for each partition, from its first lag on.
+    pub(crate) partition_lags: BTreeMap<Partition, Vec<(u64, i64)>>,
     /// The finished waits.
     waits: Vec<Wait>,
     partitions: BTreeMap<Partition, ReadProgress>,
@@ -71,7 +73,13 @@ pub struct Reader {
 
 impl Reader {
     fn new(service: Name) -> Reader {
-        Reader { service, lag: Vec::new(), waits: Vec::new(), partitions: BTreeMap::new() }
+        Reader {
+            service,
+            lag: Vec::new(),
+            partition_lags: BTreeMap::new(),
+            waits: Vec::new(),
+            partitions: BTreeMap::new(),
+        }
     }
 
     /// All waits, including those still open at the end of the trace. An open wait counts only if there are records to
@@ -267,8 +275,19 @@ impl Services {
         }
         self.next_sample = state.at.saturating_add(LAG_SAMPLE_NANOS);
         for (name, reader) in &mut self.readers {
-            let changed = lag.total(state, *name).filter(|lag| reader.lag.last().is_none_or(|(_, last)| last != lag));
-            reader.lag.extend(changed.map(|lag| (state.at, lag)));
+            let sample = |samples: &mut Vec<(u64, i64)>, lag: Option<i64>| {
+                let changed = lag.filter(|lag| samples.last().is_none_or(|(_, last)| last != lag));
+                samples.extend(changed.map(|lag| (state.at, lag)));
+            };
+            sample(&mut reader.lag, lag.total(state, *name));
+            // The positions of a program are invisible, so its commits tell its partitions.
+            let committed = state.groups.get(name).filter(|_| reader.partitions.is_empty());
+            for partition in reader.partitions.keys().chain(committed.iter().flat_map(|it| it.committed.keys())) {
+                let lag = lag.in_partition(state, *name, *partition);
+                if lag > Some(0) || reader.partition_lags.contains_key(partition) {
+                    sample(reader.partition_lags.entry(*partition).or_default(), lag);
+                }
+            }
         }
     }
 

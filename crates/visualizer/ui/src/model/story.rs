@@ -7,7 +7,7 @@ use figures::story::{self, Entry};
 use plan::Plan;
 use state::story::{Statement, StoryLine};
 use state::{ClusterState, DigestBuilder};
-use trace::{Event, EventKind, Phase};
+use trace::{Event, EventKind, Name, Phase};
 use web_time::Instant;
 
 use super::Model;
@@ -24,6 +24,8 @@ pub(super) struct StoryFold {
     /// The story, whose notes have no text.
     lines: Vec<StoryLine>,
     waits: Vec<state::story::Wait>,
+    /// The waits that are too short for a line.
+    short_waits: Vec<state::story::Wait>,
     /// The number of events that `lines` covers.
     events: usize,
     next_refresh: Instant,
@@ -35,6 +37,7 @@ impl StoryFold {
             builder: Some(new_builder(plan)),
             lines: Vec::new(),
             waits: Vec::new(),
+            short_waits: Vec::new(),
             events: 0,
             next_refresh: Instant::now(),
         }
@@ -98,6 +101,7 @@ impl Model {
             let story = builder.finish_story(self.last_state());
             fold.lines = self.lines_of(&story);
             fold.waits = story.waits;
+            fold.short_waits = story.short_waits;
             fold.events = self.len();
             fold.next_refresh = start + start.elapsed() * REFRESH_PAUSE_FACTOR;
         }
@@ -107,6 +111,16 @@ impl Model {
     /// The long waits that the story names.
     pub(super) fn story_waits(&self) -> Vec<state::story::Wait> {
         self.story_fold().waits.clone()
+    }
+
+    /// The obstacle that the run has seen for the longest part of a client's wait for a topic or queue at `time` (ns).
+    pub(crate) fn diagnosed_cause(&self, client: Name, place: Name, time: u64) -> Option<String> {
+        let fold = self.story_fold();
+        let mut waits = fold.waits.iter().chain(&fold.short_waits);
+        let wait = waits.find(|it| {
+            it.client == client.as_str() && it.place == place.as_str() && (it.at..=it.end()).contains(&time)
+        });
+        wait?.cause.clone()
     }
 
     /// The typed lines of [`Model::story`].

@@ -4,7 +4,7 @@ use plan::{Plan, System, Terms};
 use state::ClusterState;
 use trace::{Event, Name};
 
-use super::{Model, Wait};
+use super::{ChannelState, Loss, Model, Wait};
 use crate::system::{Support, Texts};
 
 /// The parts of the model that depend on the kind of broker.
@@ -17,6 +17,10 @@ pub(crate) struct Indexing {
     pub stores: &'static [&'static str],
     /// Indexes an event that the state already includes. Not called for a change that a new leader reports again.
     pub push: fn(&mut Model, index: usize, &Event),
+    /// The user's partitions or queues that exist in a state, in order.
+    pub channels: fn(&Model, &ClusterState) -> Vec<ChannelState>,
+    /// The acknowledged records that are missing at the end, as far as the brokers' events show them.
+    pub losses: fn(&Model) -> Vec<Loss>,
     /// The waits of a service, sorted by start.
     pub waits: fn(&Model, service: Name) -> Vec<Wait>,
 }

@@ -404,7 +404,7 @@ fn history_records_leaderships_and_truncated_batches() {
 }
 
 #[test]
-fn frames_are_in_flight_from_send_to_delivery_or_drop() {
+fn a_sent_frame_is_joined_with_its_delivery_or_drop() {
     let mut builder = TraceBuilder::new();
     let sent = builder.frame("broker-1", "broker-2", 1, 0);
     let lost = builder.frame("broker-1", "broker-2", 2, 0);
@@ -414,26 +414,6 @@ fn frames_are_in_flight_from_send_to_delivery_or_drop() {
     let model = builder.model();
     assert_eq!(model.fate_of(sent as usize - 1), Some((3, Fate::Delivered)));
     assert_eq!(model.fate_of(lost as usize - 1), Some((4, Fate::Dropped)));
-    let flying = |index: usize| model.flying(index, model.at(index)).iter().map(|one| one.sent).collect::<Vec<_>>();
-    assert_eq!(flying(0), [0]);
-    assert_eq!(flying(2), [0, 1]);
-    assert_eq!(flying(3), [1]);
-    assert!(flying(4).is_empty());
-    let half = model.flying(0, model.at(0) + 1_500_000_000);
-    assert!((half[0].progress - 0.5).abs() < 1e-6);
-}
-
-#[test]
-fn a_frame_stays_in_flight_across_blocks() {
-    let mut builder = TraceBuilder { events: Vec::new(), step: 1_000 };
-    let sent = builder.frame("broker-1", "broker-2", 1, 0);
-    (0..10_000).for_each(|n| {
-        builder.append(3, n, 1, 0, 0);
-    });
-    builder.emit("broker-2", sent, EventKind::FrameDelivered(frame("broker-1", 1)));
-    let model = builder.model();
-    assert_eq!(model.flying(9_000, model.at(9_000)).len(), 1);
-    assert!(model.flying(10_001, model.at(10_001)).is_empty());
 }
 
 #[test]
@@ -502,7 +482,7 @@ fn queries_on_an_empty_trace_return_nothing() {
     let model = Model::new(header(), Vec::new(), None);
     assert!(model.is_empty());
     assert_eq!((model.span(), model.index_at(5), model.resolve(At::Time(5))), ((0, 0), 0, None));
-    assert!(model.why(0).is_empty() && model.effects(0).is_empty() && model.flying(0, 0).is_empty());
+    assert!(model.why(0).is_empty() && model.effects(0).is_empty());
     assert_eq!(model.state_at(3).last, EventId::ROOT);
     assert_eq!(model.next(Jump::Severe, 0, Direction::Forward), None);
     assert_eq!(model.index().counts(0..10), [0; Class::COUNT]);

@@ -102,6 +102,8 @@ pub struct Traffic {
     pub(crate) reads: BTreeMap<(Name, Channel), Route>,
     /// By publisher and exchange. The default exchange is in `writes`.
     pub(crate) publishes: BTreeMap<(Name, Name), Route>,
+    /// The broker to which each client of a queue broker sends its messages. It forwards them to the queue's leader.
+    pub(crate) publisher_brokers: BTreeMap<Name, Steps<Name>>,
     /// The messages that queues took, by exchange and queue.
     pub(crate) bindings: BTreeMap<(Name, Name), Counter>,
     /// Direct calls and HTTP requests, by caller and callee.
@@ -136,6 +138,7 @@ impl Traffic {
         self.push_application(index, event);
         match event.kind {
             EventKind::HttpRequested { client, .. } => self.push_call(client, index, event),
+            EventKind::FrameSent(frame) => self.push_sent_frame(index, event.node, frame),
             EventKind::FrameDelivered(frame) => self.queue.on_frame(frame, state),
             trace::queue_events!() => self.push_queue(events, index, event, state),
             _ => self.push_kafka(events, index, event, state),

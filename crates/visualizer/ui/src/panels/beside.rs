@@ -7,8 +7,10 @@ use state::Change;
 use crate::app::command::Command;
 use crate::app::fonts;
 use crate::layout::format_time;
-use crate::model::{Divergence, Model};
-use crate::panels::Scene;
+use crate::layout::moments::Moment;
+use crate::model::{At, Divergence, Model};
+use crate::panels::{Scene, mark};
+use crate::theme::thin;
 use crate::typography::{Bold, size};
 
 const ROW_HEIGHT: f32 = 18.0;
@@ -32,6 +34,10 @@ pub(crate) fn summary(scene: &Scene, description: Option<&[String; 2]>, ui: &mut
     ui.with_layout(egui::Layout::right_to_left(egui::Align::Min), |ui| {
         if ui.button("Close the second trace").clicked() {
             commands.push(Command::CloseBeside);
+        }
+        if ui.button("Keep only the second").on_hover_text("Close the first trace, and show the second alone").clicked()
+        {
+            commands.push(Command::KeepBeside);
         }
         ui.vertical(|ui| {
             ui.horizontal_wrapped(|ui| {
@@ -61,8 +67,15 @@ pub(crate) fn run_heading(scene: &Scene, name: &str, title: &str, result: &str, 
     });
 }
 
-/// Paints the settings, guarantees and figures in which the two runs differ.
-pub(crate) fn review(scene: &Scene, review: &Review, names: &[String; 2], ui: &mut Ui) {
+/// Paints the settings, guarantees and figures in which the two runs differ. A click on a row goes to its moment, or else
+/// to the first difference.
+pub(crate) fn review(
+    scene: &Scene,
+    (review, moments): (&Review, &[Option<Moment>]),
+    names: &[String; 2],
+    ui: &mut Ui,
+    commands: &mut Vec<Command>,
+) {
     /// Further rows scroll.
     const MAX_HEIGHT: f32 = 7.0 * ROW_HEIGHT;
     if review.judgement() == Judgement::Same {
@@ -73,33 +86,47 @@ pub(crate) fn review(scene: &Scene, review: &Review, names: &[String; 2], ui: &m
         ui.horizontal(|ui| {
             ui.set_height(ROW_HEIGHT);
             // A cell also takes the room of the empty ones after it.
-            let widths = [70.0, 0.27 * width, 0.1 * width, 0.1 * width, (0.53 * width - 120.0).max(0.0)];
+            let widths = [66.0, 0.22 * width, 0.07 * width, 0.07 * width, (0.64 * width - 116.0).max(0.0)];
             let last = cells.iter().rposition(|cell| !cell.is_empty()).unwrap_or(0);
             for (index, cell) in cells.into_iter().enumerate().take(last + 1) {
                 let size =
                     egui::vec2(if index == last { widths[index..].iter().sum() } else { widths[index] }, ROW_HEIGHT);
                 ui.allocate_ui_with_layout(size, egui::Layout::left_to_right(egui::Align::Center), |ui| {
                     ui.set_width(size.x);
-                    ui.add(egui::Label::new(RichText::new(fonts::readable(ui.ctx(), cell).0).color(colour)).truncate());
+                    ui.add(
+                        egui::Label::new(RichText::new(fonts::readable(ui.ctx(), cell).0).color(colour))
+                            .truncate()
+                            .selectable(false),
+                    );
                 });
             }
-        });
+        })
+        .response
+        .rect
     };
     egui::ScrollArea::vertical().max_height(MAX_HEIGHT).min_scrolled_height(MAX_HEIGHT).show(ui, |ui| {
         ui.spacing_mut().item_spacing.y = 0.0;
         cells(ui, ["", "", &names[0], &names[1], &review.caption().unwrap_or_default()], tokens.muted);
-        for row in &review.rows {
+        for (index, (row, moment)) in review.rows.iter().zip(moments).enumerate() {
             let colour = match (row.judgement, row.kind) {
                 (Judgement::Worse, _) => tokens.violation_text,
                 (_, Kind::Warning) => tokens.waiting,
                 (Judgement::Same, _) => tokens.muted,
                 _ => tokens.text,
             };
-            cells(
-                ui,
-                [row.label(), &row.name, &row.values[0], &row.values[1], row.note.as_deref().unwrap_or_default()],
-                colour,
-            );
+            let note = moment.as_ref().map(|moment| moment.text.as_str()).or(row.note.as_deref()).unwrap_or_default();
+            let rect = cells(ui, [row.label(), &row.name, &row.values[0], &row.values[1], note], colour);
+            let response = mark(ui, rect, index, &format!("go to the moment of {}", row.name));
+            if response.hovered() {
+                ui.painter().rect_filled(rect, 2.0, thin(tokens.link, 0.1));
+            }
+            let response = if note.is_empty() { response } else { response.on_hover_text(note) };
+            if response.on_hover_cursor(egui::CursorIcon::PointingHand).clicked() {
+                commands.push(moment.as_ref().map_or(Command::FirstDifference, |moment| {
+                    let selection = moment.channel.map(Command::select);
+                    Command::Together([Command::GoTo(At::Time(moment.at))].into_iter().chain(selection).collect())
+                }));
+            }
         }
     });
     ui.add_space(2.0);

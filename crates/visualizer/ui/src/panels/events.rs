@@ -66,8 +66,10 @@ pub(super) fn show_following(
 fn show_search(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let filter = &scene.view.filter;
     let mut text = filter.text.clone();
-    ui.horizontal(|ui| {
-        let width = (ui.available_width() - 150.0).max(60.0);
+    ui.horizontal_wrapped(|ui| {
+        // In a narrow panel, the count of matches goes below the field.
+        let room = ui.available_width();
+        let width = if room < 400.0 { room - 10.0 } else { room - 150.0 };
         let field = egui::TextEdit::singleline(&mut text).hint_text("search events").desired_width(width);
         let response = ui.add(field);
         response.widget_info(|| WidgetInfo::labeled(Role::SearchInput, true, "Search events"));

@@ -8,6 +8,7 @@ use trace::{EventId, Name};
 
 use crate::app::command::Command;
 use crate::app::fonts;
+use crate::app::layouts::Pane;
 use crate::layout::{Inspection, RangeSummary, Thing, WhyStep, format_time, grouped, subject};
 use crate::model::wording::node;
 use crate::model::{RecordId, Severity};
@@ -27,15 +28,10 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         return;
     };
     egui::ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
-        if let Some(figures) = &scene.figures {
-            show_selected_time(scene, figures, ui, commands);
-        }
         if let Some(explanation) = &inspection.explanation {
             show_explanation(scene, explanation, ui, commands);
         }
-        if let Some(thing) = scene.view.focus.thing {
-            show_selection(scene, thing, ui, commands);
-        }
+        show_selections(scene, ui, commands);
         show_headline(scene, inspection, ui);
         crate::panels::note::show_at_focus(scene, ui, commands);
         show_record_link(scene, ui, commands);
@@ -48,17 +44,32 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     });
 }
 
+/// Describes the selected time range and the selected item.
+pub(super) fn show_selections(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+    if let Some(figures) = &scene.figures {
+        show_selected_time(scene, figures, ui, commands);
+    }
+    if let Some(thing) = scene.view.focus.thing {
+        show_selection(scene, thing, ui, commands);
+    }
+}
+
 /// Lists the steps of a violation. A click goes to the moment of one, and keeps the list.
-fn show_explanation(scene: &Scene, explanation: &Explanation, ui: &mut Ui, commands: &mut Vec<Command>) {
+pub(super) fn show_explanation(scene: &Scene, explanation: &Explanation, ui: &mut Ui, commands: &mut Vec<Command>) {
     let (tokens, model) = (scene.tokens, scene.model);
     section(ui, "Why", &counted(explanation.steps.len() as u64, "step"), true, |ui| {
-        ui.label(RichText::new(fonts::readable(ui.ctx(), &format!("{}.", explanation.harm)).0).bold());
+        // The panels that list the steps of the run's own harm have it above them.
+        let is_repeated = model.explanation().is_some_and(|it| it.harm == explanation.harm);
+        if !(is_repeated && scene.view.shows_any(&[Pane::Result, Pane::Explanation])) {
+            ui.label(RichText::new(fonts::readable(ui.ctx(), &format!("{}.", explanation.harm)).0).bold());
+        }
         for (number, step) in (1..).zip(&explanation.steps) {
             let glyph = if step.kind == StepKind::Fault { "\u{26a1}".to_owned() } else { number.to_string() };
             let of_event = step.event.and_then(|id| model.index_of(EventId(id)));
             let index = of_event.or(step.at.map(|at| model.index_at(at)));
             let colour = super::explanation::colour_of(step.kind, tokens);
-            let entry = Entry { glyph: &glyph, node: Name::new(""), text: &step.text, colour, time: &step.remark };
+            let text = step.text.replace('`', "");
+            let entry = Entry { glyph: &glyph, node: Name::new(""), text: &text, colour, time: &step.remark };
             let label = format!("why {number}: {}", step.text);
             if entry.show(scene, ui, index == Some(scene.view.focus.event), &label).clicked() {
                 commands.extend(index.map(Command::StepOfViolation));

@@ -23,7 +23,6 @@ pub fn ui(scene: &Scene, ui: &mut Ui) {
         ("Map", map(tokens)),
         ("Timeline", timeline(tokens)),
         (scene.panels().contents_legend)(tokens),
-        ("Cluster, in Investigate", cluster(scene)),
     ];
     for (title, rows) in sections {
         ui.add_space(4.0);
@@ -79,15 +78,4 @@ fn timeline(tokens: &Tokens) -> Vec<Row> {
         ("/////", tokens.fault, "a fault lasts, or a node is down"),
         ("\u{270f}", tokens.link, "a note of yours"),
     ]
-}
-
-fn cluster(scene: &Scene) -> Vec<Row> {
-    let tokens = scene.tokens;
-    let mut rows = vec![
-        ("\u{25b6}", tokens.kafka, "a request or response, coloured by its sender; cross: lost; bar: held"),
-        ("\u{25cb}", tokens.fault, "red circle: the smaller side of a cut; a hollow node does not run"),
-        ("| |", tokens.fault, "two bars across a dashed line: cut both ways; one bar: cut one way"),
-    ];
-    rows.extend((scene.panels().cluster_legend)(tokens));
-    rows
 }

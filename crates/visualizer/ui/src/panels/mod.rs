@@ -3,9 +3,12 @@
 
 pub(crate) mod activemq;
 pub mod beside;
-pub mod cluster;
+pub(crate) mod charts;
+mod counts;
+pub(crate) mod editor;
 pub mod events;
 pub(crate) mod explanation;
+pub(crate) mod grid;
 mod help;
 pub mod inspector;
 pub(crate) mod journey;
@@ -27,6 +30,7 @@ pub mod run;
 pub mod shell;
 pub mod start;
 pub(crate) mod story;
+mod sweep;
 mod system;
 pub mod timeline;
 mod toolbar;
@@ -40,8 +44,9 @@ use egui::{Color32, FontId, Pos2, Rect, Response, Sense, Stroke, Ui, WidgetInfo,
 use state::ClusterState;
 
 use crate::app::view::ViewState;
+use crate::layout::topics::Instant;
 use crate::layout::{EventRows, Inspection, RangeSummary, ResultTable};
-use crate::model::{Life, Likelihood, Model, OwnNotes, Severity};
+use crate::model::{ChannelState, Life, Likelihood, Model, OwnNotes, Severity};
 use crate::theme::Tokens;
 use crate::typography::{Bold, size};
 
@@ -57,6 +62,8 @@ pub struct Scene<'a> {
     pub view: &'a ViewState,
     /// The cluster right after the focused event.
     pub state: Arc<ClusterState>,
+    /// The user's partitions or queues in that state.
+    pub(crate) channels: Vec<ChannelState>,
     /// The rows of the event list.
     pub rows: Arc<EventRows>,
     /// The inspection of the focused event.
@@ -73,6 +80,13 @@ pub struct Scene<'a> {
     pub likelihood: Option<&'a Likelihood>,
     /// The current theme's colours.
     pub tokens: &'static Tokens,
+}
+
+impl Scene<'_> {
+    /// The instant that is shown.
+    pub(crate) fn instant(&self) -> Instant<'_> {
+        Instant { model: self.model, state: &self.state, event: self.view.focus.event, time: self.view.now(self.model) }
+    }
 }
 
 /// Makes a painted area clickable, and labels it for screen readers and tests.

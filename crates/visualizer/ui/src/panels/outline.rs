@@ -17,7 +17,7 @@ use crate::typography::Bold;
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     egui::ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
         ui.spacing_mut().item_spacing.y = 1.0;
-        show_violations(scene, ui, commands);
+        show_violations(scene, true, ui, commands);
         show_faults(scene, ui, commands);
         show_aborts(scene, ui, commands);
         show_filter(scene, ui, commands);
@@ -32,9 +32,9 @@ pub(super) fn section(ui: &mut Ui, name: &str, count: usize, open: bool, content
     egui::CollapsingHeader::new(title).id_salt(("outline", name)).default_open(open).show_unindented(ui, contents);
 }
 
-fn show_violations(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+pub(super) fn show_violations(scene: &Scene, is_open: bool, ui: &mut Ui, commands: &mut Vec<Command>) {
     let items = &scene.model.outline().violations;
-    section(ui, "Violations", items.len(), true, |ui| {
+    section(ui, "Violations", items.len(), is_open, |ui| {
         if items.is_empty() {
             let is_truncated = scene.model.problem().is_some();
             let message = if is_truncated { "none up to where the file ends" } else { "\u{2714} no oracle found any" };
@@ -136,7 +136,7 @@ fn role_of(scene: &Scene, node: Name) -> Option<&'static str> {
 }
 
 fn show_node(scene: &Scene, ui: &mut Ui, node: Name, commands: &mut Vec<Command>) {
-    let (status, severity) = condition(&scene.state, node);
+    let (status, severity) = condition(scene.model, &scene.state, node);
     let job = runner_job(scene.model, node);
     let long = job.or_else(|| role_of(scene, node)).map_or(status.clone(), |role| format!("{role}, {status}"));
     let shown = first_that_fits(ui, node.as_str(), [&long, job.unwrap_or(&status)]);

@@ -17,7 +17,6 @@ pub fn ui(scene: &Scene, context: &egui::Context, dialogs: &mut Dialogs, command
     record::show_search(scene, context, &mut dialogs.record, commands);
     note::show_dialog(scene, context, &mut dialogs.note, commands);
     run::start(context, &mut dialogs.run, commands);
-    run::another_fault(scene, context, &mut dialogs.fork, commands);
     help::ui(scene, context, commands);
 }
 
@@ -34,7 +33,7 @@ pub(super) fn dialog(context: &egui::Context, name: &str) -> egui::Area {
 pub(super) fn framed(ui: &mut Ui, width: f32, contents: impl FnOnce(&mut Ui)) {
     let outline = egui::Stroke::new(1.0, ui.visuals().weak_text_color());
     egui::Frame::window(ui.style()).stroke(outline).show(ui, |ui| {
-        ui.set_width(width);
+        ui.set_width(width.min(ui.ctx().content_rect().width() - 30.0).max(60.0));
         contents(ui);
     });
 }

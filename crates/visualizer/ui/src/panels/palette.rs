@@ -59,7 +59,10 @@ fn matching_commands(scene: &Scene, text: &str) -> Vec<Entry> {
         ("Scenarios: choose one to watch", Command::Gallery),
         ("Open a trace", Command::AskFile),
         ("Run a scenario, or sweep to the first failure", Command::AskRun),
-        ("Fork: run the same again with another fault from here on", Command::AskFork),
+        ("Edit the faults and settings, and run again (fork)", Command::Edit),
+        ("Save as test", Command::AskSave),
+        ("New scenario", Command::New(scene.model.system())),
+        ("Go back", Command::Back),
         ("Find out from when on the failure was likely", Command::AskLikelihood),
         ("Stop the run", Command::StopRun),
         ("Compare with another trace, side by side", Command::AskBeside),
@@ -113,8 +116,11 @@ fn matching_commands(scene: &Scene, text: &str) -> Vec<Entry> {
     if !text.trim().is_empty() {
         let text = text.trim();
         let noun = scene.model.terms().record;
-        entries.push((format!("Find a {noun} with `{text}`"), Command::FindRecord(text.to_owned())));
-        entries.push((format!("Search events for `{text}`"), Command::Filter(text.to_owned())));
+        entries.push((format!("Find a {noun} with \"{text}\""), Command::FindRecord(text.to_owned())));
+        entries.push((
+            format!("Search events for \"{text}\""),
+            Command::Together(vec![Command::Search, Command::Filter(text.to_owned())]),
+        ));
     }
     entries
 }

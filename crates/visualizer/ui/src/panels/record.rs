@@ -80,29 +80,30 @@ pub fn show_search(
     if picked_event.is_some() || picked_record.is_some() {
         *search = None;
     }
-    commands.extend(picked_event.into_iter().flat_map(|index| show_event(scene, index)));
-    commands.extend(picked_record.into_iter().flat_map(|record| show_record(scene, record)));
+    commands.extend(picked_event.map(|index| show_event(scene, index)));
+    commands.extend(picked_record.map(|record| show_record(scene, record)));
 }
 
-/// The commands that show a journey or a fact.
-fn show_event(scene: &Scene, index: usize) -> [Command; 2] {
+/// The command that shows a journey or a fact.
+fn show_event(scene: &Scene, index: usize) -> Command {
     let is_journey = matches!(scene.model.events()[index].kind, EventKind::JourneyTraced { .. });
-    [Command::Layout(if is_journey { Preset::Journey } else { Preset::Triage }), Command::Event(index)]
+    let layout = if is_journey { Preset::Journey } else { Preset::Events };
+    Command::Together(vec![Command::Layout(layout), Command::Event(index)])
 }
 
-/// The commands that select a record. Without the inspector, they also open the rows of records at its time.
-fn show_record(scene: &Scene, record: RecordId) -> Vec<Command> {
+/// The command that selects a record. Unless a panel describes the selection, it also opens the rows of records at its time.
+pub(super) fn show_record(scene: &Scene, record: RecordId) -> Command {
     /// The time after a record's send at which a healthy cluster has stored it, in ns.
     const STORED_AFTER: u64 = 100_000_000;
     let (model, mut commands) = (scene.model, Vec::new());
-    if !scene.view.places.contains_key(&Pane::Inspector) {
+    if !scene.view.shows_any(&[Pane::Inspector, Pane::Explanation]) {
         commands.push(Command::Layout(Preset::Topics));
         commands.extend(
             model.records().sent(record).map(|sent| Command::Scrub(model.index_at(model.at(sent) + STORED_AFTER))),
         );
     }
     commands.push(model.message_of(record).map_or(Command::Record(record), Command::Message));
-    commands
+    Command::Together(commands)
 }
 
 fn status_text(search: &RecordSearch, noun: &str, is_searching: bool) -> String {
@@ -161,7 +162,16 @@ pub fn show_life(scene: &Scene, life: &Life, ui: &mut Ui, commands: &mut Vec<Com
             );
         }
     }
-    describe_fates(life).iter().for_each(|fate| show_fate(scene, ui, &fate.words, fate.bad));
+    let fates = describe_fates(life);
+    let is_harmed = fates.iter().any(|fate| fate.bad);
+    for fate in &fates {
+        if is_harmed && !fate.bad {
+            // A tick would say that all is well with the record.
+            ui.label(&fate.words);
+        } else {
+            show_fate(scene, ui, &fate.words, fate.bad);
+        }
+    }
     show_steps(scene, ui, &steps_of(life), commands);
 }
 

@@ -11,17 +11,30 @@ use crate::typography::{Bold, size};
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     egui::ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
+        show_harm(scene, ui, commands);
+        show_totals(scene, ui, commands);
+    });
+}
+
+/// Paints the harm with its cause and fix, if the run has one.
+pub(super) fn show_harm(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+    let Some(explanation) = scene.model.explanation() else { return };
+    let colour = if scene.model.failure().is_some() { scene.tokens.violation_text } else { scene.tokens.text };
+    ui.label(RichText::new(format!("{}.", explanation.harm)).size(size::LARGE).bold().color(colour));
+    explanation::sentences(explanation, scene.tokens, ui);
+    let settings = explanation.fix.as_ref().map(|fix| fix.tried.clone()).unwrap_or_default();
+    let has_settings = !settings.is_empty();
+    let command = Command::TryFix(settings);
+    if has_settings && scene.view.offers(&command) && ui.button("Try the fix").clicked() {
+        commands.push(command);
+    }
+    ui.separator();
+}
+
+/// Paints the figures, the verdict, and each service's totals.
+pub(super) fn show_totals(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+    ui.scope(|ui| {
         ui.spacing_mut().item_spacing.y = 1.0;
-        if let Some(explanation) = scene.model.explanation() {
-            let colour = if scene.model.failure().is_some() { scene.tokens.violation_text } else { scene.tokens.text };
-            ui.label(RichText::new(format!("{}.", explanation.harm)).size(size::LARGE).bold().color(colour));
-            ui.scope(|ui| {
-                ui.spacing_mut().item_spacing.y = 5.0;
-                ui.add_space(3.0);
-                explanation::sentences(explanation, scene.tokens, ui);
-                ui.separator();
-            });
-        }
         match scene.model.outcome() {
             Some(outcome) => show_figures(scene, ui, outcome),
             None => {

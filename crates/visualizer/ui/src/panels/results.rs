@@ -7,6 +7,7 @@ use results::page::{Entry, Page, Tone};
 use super::explanation;
 use crate::app::command::Command;
 use crate::model::results::Results;
+use crate::model::sweep::Sweep;
 use crate::theme::Tokens;
 use crate::typography::{Bold, size};
 
@@ -17,19 +18,20 @@ pub(crate) fn ui(results: &Results, tokens: &Tokens, ui: &mut Ui, commands: &mut
     egui::ScrollArea::both().auto_shrink(false).show(ui, |ui| {
         ui.set_max_width(ui.available_width().min(MAX_WIDTH));
         for (index, page) in results.pages.iter().enumerate() {
-            ui.push_id(index, |ui| show_page(page, tokens, ui, commands));
+            let sweep = results.sweep.as_ref().filter(|_| index + 1 == results.pages.len());
+            ui.push_id(index, |ui| show_page(page, sweep, tokens, ui, commands));
         }
     });
 }
 
-fn show_page(page: &Page, tokens: &Tokens, ui: &mut Ui, commands: &mut Vec<Command>) {
+fn show_page(page: &Page, sweep: Option<&Sweep>, tokens: &Tokens, ui: &mut Ui, commands: &mut Vec<Command>) {
     ui.label(RichText::new(&page.title).size(size::TITLE).bold());
     ui.label(RichText::new(&page.verdict).size(size::LARGE).color(if page.has_passed {
         tokens.good
     } else {
         tokens.violation_text
     }));
-    page.reasons.iter().for_each(|reason| _ = ui.label(reason));
+    page.reasons.iter().for_each(|reason| _ = ui.label(reason.replace('`', "")));
     ui.add_space(8.0);
     for (index, entry) in page.entries.iter().enumerate() {
         let colour = if entry.accepted.is_some() { tokens.waiting } else { tokens.violation_text };
@@ -43,6 +45,10 @@ fn show_page(page: &Page, tokens: &Tokens, ui: &mut Ui, commands: &mut Vec<Comma
     }
     page.fixed.iter().for_each(|name| _ = ui.colored_label(tokens.good, format!("Fixed: {name}")));
     ui.separator();
+    if let Some(sweep) = sweep {
+        super::sweep::ui(sweep, tokens, ui, commands);
+        ui.separator();
+    }
     show_grid(page, tokens, ui, commands);
     ui.add_space(4.0);
     page.notes.iter().for_each(|note| _ = ui.colored_label(tokens.muted, note));

@@ -1,17 +1,15 @@
-//! Paints the dialogs that start runs, and the progress of a running job.
+//! Paints the dialog that starts a run, and the progress of a running job.
 
 use std::sync::Arc;
 
 use egui::{Key, Modifiers, RichText, Ui, WidgetInfo, accesskit::Role};
-use plan::{FaultType, Plan};
 
 use crate::app::command::Command;
-use crate::app::runs::{ForkDialog, RunDialog, fault_targets};
-use crate::layout::format_time;
+use crate::app::runs::RunDialog;
 use crate::panels::overlays::{dialog, framed};
-use crate::panels::{Scene, start};
+use crate::panels::start;
 use crate::run::catalogue::{self, Listed};
-use crate::run::{RunOptions, Running, Variant, fork, fork_time};
+use crate::run::{RunOptions, Running, Variant};
 use crate::typography::Bold;
 
 const ROW_HEIGHT: f32 = 20.0;
@@ -124,98 +122,6 @@ fn show_variants(ui: &mut Ui, form: &mut RunDialog, scenario: &str) {
             all.on_hover_text("Runs every variant, and opens the first two side by side");
         }
     });
-}
-
-/// Paints the dialog that reruns the plan with an extra fault at the focus, while it is open.
-pub fn another_fault(
-    scene: &Scene,
-    context: &egui::Context,
-    state: &mut Option<ForkDialog>,
-    commands: &mut Vec<Command>,
-) {
-    let Some(fault) = state else { return };
-    let mut job = None;
-    let mut close = false;
-    let now = scene.view.focus.event;
-    let enter = context.input_mut(|input| input.consume_key(Modifiers::COMMAND, Key::Enter));
-    dialog(context, "fork").show(context, |ui| {
-        framed(ui, 560.0, |ui| {
-            let time = fork_time(scene.model, now);
-            let at = time.clone().unwrap_or(scene.model.at(now));
-            ui.label(RichText::new(format!("The same run, with another fault at {}", format_time(at))).bold());
-            ui.label("Write the fault as in a scenario. The new run opens beside this one.");
-            if at > scene.model.at(now) {
-                ui.label("The warm-up has no faults, so this one begins when it ends.");
-            }
-            show_kinds(scene, ui, fault);
-            let field = egui::TextEdit::multiline(&mut fault.text).code_editor().desired_rows(5);
-            let response = ui.add(field.desired_width(f32::INFINITY));
-            response.widget_info(|| WidgetInfo::labeled(Role::MultilineTextInput, true, "Fault"));
-            if ui.memory(|memory| memory.focused().is_none()) && !egui::Popup::is_any_open(context) {
-                response.request_focus();
-            }
-            if response.changed() {
-                fault.problem = None;
-            }
-            scene.model.plan().into_iter().for_each(|plan| show_programs(ui, plan));
-            match (&time, &fault.problem) {
-                (Err(problem), _) => drop(ui.colored_label(scene.tokens.waiting, problem)),
-                (_, Some(problem)) => drop(ui.label(RichText::new(problem).monospace().color(scene.tokens.fault))),
-                _ => {}
-            }
-            ui.horizontal(|ui| {
-                let button = ui.add_enabled(time.is_ok(), egui::Button::new("Run it beside this one"));
-                if button.on_hover_text("Ctrl+Enter").clicked() || enter {
-                    match fork(scene.model, now, &fault.text) {
-                        Ok(found) => job = Some(found),
-                        Err(problem) => fault.problem = Some(problem),
-                    }
-                }
-                close = ui.button("Cancel").clicked();
-            });
-        });
-    });
-    if let Some(job) = job {
-        commands.push(Command::Run(Box::new(job)));
-        close = true;
-    }
-    if close {
-        *state = None;
-    }
-}
-
-/// Adds the choice of the fault's kind, which fills in an example.
-fn show_kinds(scene: &Scene, ui: &mut Ui, fault: &mut ForkDialog) {
-    let (plan, focus) = (scene.model.plan(), scene.view.focus);
-    let combo_box = egui::ComboBox::from_id_salt("kind").selected_text(fault.kind).show_ui(ui, |ui| {
-        let kinds = crate::run::offered_faults(plan);
-        for form in kinds.into_iter().map(FaultType::form) {
-            if ui.selectable_label(fault.kind == form.name, form.name).on_hover_text(form.meaning).clicked() {
-                let text = fault_targets(focus, scene.model).template(form);
-                *fault = ForkDialog { kind: form.name, text, problem: None };
-            }
-        }
-    });
-    combo_box.response.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, "Kind of fault"));
-}
-
-/// Names the commands that a fork starts, because the trace may be someone else's.
-fn show_programs(ui: &mut Ui, plan: &Plan) {
-    if plan.has_processes() {
-        ui.label("The new run starts these programs on this machine, with your rights:");
-    }
-    for program in plan.all_programs() {
-        let command =
-            plan::hide_secrets(&[program.described_words(), program.health.clone()].concat().join(" ")).to_string();
-        let command = if command.is_empty() { format!("the server {}", program.service) } else { command };
-        ui.label(RichText::new(format!("{command}, in {}", program.dir)).monospace());
-    }
-    for release in plan.original_releases() {
-        ui.label(RichText::new(format!("the original {} {release}", plan.system().title())).monospace());
-    }
-    for plugin in plan.original.plugins.iter().filter(|_| plan.original.is_selected()) {
-        ui.label(RichText::new(format!("its plugin {plugin}")).monospace());
-    }
 }
 
 /// Shows a job's progress and a stop button.

@@ -86,11 +86,11 @@ fn show_result(scene: &Scene, story: &Story, ui: &mut Ui, commands: &mut Vec<Com
         None => ("", scene.tokens.text),
     };
     let sentence = match scene.model.failure() {
-        // These layouts have the cause and the fix in the panel Result.
-        Some(failure) if scene.view.places.contains_key(&Pane::Result) => format!("{}.", failure.harm),
+        // These layouts have the cause and the fix in a panel.
+        Some(failure) if scene.view.shows_any(&[Pane::Result, Pane::Explanation]) => format!("{}.", failure.harm),
         _ => story.sentence.clone(),
     };
-    ui.label(RichText::new(format!("{glyph}{sentence}")).color(colour));
+    ui.label(RichText::new(format!("{glyph}{}", sentence.replace('`', ""))).color(colour));
     if let Some((index, fault)) = &story.fault {
         let text = RichText::new(format!("\u{26a1} {fault}")).color(scene.tokens.link);
         let link = ui.add(egui::Button::new(text).frame(false).wrap_mode(egui::TextWrapMode::Extend));

@@ -34,7 +34,9 @@ enum Item {
     GoTo,
     Follow,
     Position,
-    Fork,
+    Back,
+    Search,
+    Edit,
     Compare,
     Layout(Preset),
     Language,
@@ -47,28 +49,31 @@ type Slot = (Item, f32, u8);
 
 /// The groups from left to right.
 const GROUPS: [&[Slot]; 6] = [
-    &[(Item::Scenarios, 76.0, 1), (Item::Open, 58.0, 6), (Item::Run, 50.0, 6)],
+    &[(Item::Scenarios, 76.0, 2), (Item::Open, 58.0, 6), (Item::Run, 50.0, 7)],
     &[
-        (Item::First, 28.0, 3),
-        (Item::StepBack, 28.0, 5),
+        (Item::First, 28.0, 4),
+        (Item::StepBack, 28.0, 6),
         (Item::Play, 76.0, 0),
-        (Item::StepForward, 28.0, 5),
-        (Item::Last, 28.0, 3),
+        (Item::StepForward, 28.0, 6),
+        (Item::Last, 28.0, 4),
     ],
     &[
         (Item::Clock, 88.0, 0),
-        (Item::Speed, 88.0, 2),
+        (Item::Speed, 88.0, 3),
         (Item::GoTo, 60.0, 5),
+        (Item::Back, 28.0, 1),
+        (Item::Search, 42.0, 1),
         (Item::Follow, 56.0, 7),
         (Item::Position, 180.0, 8),
     ],
-    &[(Item::Fork, 54.0, 4), (Item::Compare, 78.0, 4)],
+    &[(Item::Edit, 44.0, 3), (Item::Compare, 78.0, 7)],
     &[
-        (Item::Layout(Preset::Journey), 64.0, 1),
-        (Item::Layout(Preset::Watch), 56.0, 1),
+        (Item::Layout(Preset::Journey), 64.0, 2),
+        (Item::Layout(Preset::Watch), 56.0, 2),
+        (Item::Layout(Preset::Health), 56.0, 3),
         (Item::Layout(Preset::Topics), 72.0, 5),
         (Item::Layout(Preset::Output), 58.0, 5),
-        (Item::Layout(Preset::Triage), 82.0, 1),
+        (Item::Layout(Preset::Triage), 82.0, 2),
     ],
     &[(Item::Language, 46.0, 7), (Item::More, 58.0, 0), (Item::Help, 28.0, 3)],
 ];
@@ -101,9 +106,10 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let presets = Vec::from_iter(Preset::all_for(scene.model));
     let has_languages = scene.model.languages().len() > 1;
     let is_offered = |item| match item {
-        Item::Scenarios | Item::Open | Item::Run | Item::Fork | Item::Compare => scene.view.is_on_desktop,
+        Item::Scenarios | Item::Open | Item::Run | Item::Edit | Item::Compare => scene.view.is_on_desktop,
         Item::Layout(preset) => presets.contains(&preset),
         Item::Language => has_languages,
+        Item::Follow | Item::Position => scene.view.preset.is_for_events(),
         _ => true,
     };
     for (item, x, width) in arrange(row.width(), is_offered) {
@@ -142,7 +148,10 @@ fn show_item(scene: &Scene, ui: &mut Ui, item: Item, commands: &mut Vec<Command>
             let button = Button::new(RichText::new(&time).monospace());
             ((button, format!("Time {time}")), "Go to a time (T)", Command::AskTime)
         }
-        Item::Follow | Item::Position if preset.is_for_watching() => return,
+        Item::Back => {
+            (icon("\u{2190}", "Go back"), "Back to the moment and the selection before (Alt+Left)", Command::Back)
+        }
+        Item::Search => (plain("Find"), "Find by key, value or id (Ctrl+F)", Command::FindRecord(String::new())),
         Item::Follow => {
             let button = (Button::new("Follow").selected(view.follows), "Follow the event".to_owned());
             (button, "The selection follows each event (E)", Command::Follow)
@@ -153,7 +162,7 @@ fn show_item(scene: &Scene, ui: &mut Ui, item: Item, commands: &mut Vec<Command>
             ui.label(RichText::new(text).color(scene.tokens.muted));
             return;
         }
-        Item::Fork => (plain("Fork\u{2026}"), "Run again with another fault at this moment (K)", Command::AskFork),
+        Item::Edit => (plain("Edit"), "Change faults and settings, run again, and save a test (K)", Command::Edit),
         Item::Compare => (plain("Compare\u{2026}"), "Open a second trace beside this one (B)", Command::AskBeside),
         Item::Layout(layout) => {
             let tip = match layout {
@@ -161,7 +170,8 @@ fn show_item(scene: &Scene, ui: &mut Ui, item: Item, commands: &mut Vec<Command>
                 Preset::Topics => "The records, and how far their readers are (6)",
                 Preset::Output => "The lines that the programs have printed (4)",
                 Preset::Journey => "The steps of a message that violates a flow (5)",
-                _ => "Events and their causes (2)",
+                Preset::Health => "Everything at once, and charts (7)",
+                _ => "The result and its cause (2)",
             };
             let button = Button::new(layout.name_for(model)).selected(layout == preset);
             ((button, layout.name_for(model).to_owned()), tip, Command::Layout(layout))
@@ -261,7 +271,8 @@ fn show_more(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         ("Choose a scenario", "", Command::Gallery),
         ("Open a trace\u{2026}", "Ctrl+O", Command::AskFile),
         ("Run a scenario\u{2026}", "Ctrl+R", Command::AskRun),
-        ("Fork with another fault\u{2026}", "K", Command::AskFork),
+        ("Edit the faults and settings", "K", Command::Edit),
+        ("Save as test\u{2026}", "", Command::AskSave),
         ("Compare with another trace\u{2026}", "B", Command::AskBeside),
         (theme, "", Command::Theme),
         ("All commands\u{2026}", "Ctrl+K", Command::Palette),

@@ -14,11 +14,12 @@ const FEATURED: [&str; 6] =
     ["acks-one-loses", "rabbitmq/mail", "activemq/mail", "exactly-once", "rebalance-storm", "split-brain"];
 
 /// The shipped folders in the order shown, each with its title and whether it is open at first.
-const FOLDERS: [(&str, &str, bool); 9] = [
+const FOLDERS: [(&str, &str, bool); 10] = [
     ("", "More scenarios", true),
     ("rabbitmq", "RabbitMQ", true),
     ("activemq", "ActiveMQ", true),
     ("hazards", "Hazards: losses that a legal configuration permits", true),
+    ("capacity", "Capacity: limits of networks and disks", true),
     ("flaws", "Flaws: historical bugs, switched on", false),
     ("history", "History: bugs that old releases of Kafka have", false),
     ("chaos", "Chaos: random faults", false),

@@ -1,11 +1,10 @@
 //! Defines the changes that the rows of records and the lessons offer, each of which forks the run.
 
-use plan::{FaultType, Value};
+use plan::{FaultType, Plan, Value};
 use trace::Name;
 
 use super::Job;
-use super::fork::{WrittenFault, job_for, plan_of};
-use crate::model::Model;
+use super::fork::{job_for, write_fault};
 
 /// A change to try.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -22,23 +21,23 @@ pub enum Experiment {
 
 impl Experiment {
     /// The experiment as a fault of a scenario, unless it changes a setting.
-    pub(crate) fn to_fault(self) -> Option<WrittenFault> {
+    pub(crate) fn to_fault(self) -> Option<String> {
         let text = |name: Name| toml::Value::from(name.as_str());
         match self {
             Experiment::AddConsumer(name) => {
-                Some(WrittenFault::new(FaultType::AddMember, &format!("consumer = {}\n", text(name))))
+                Some(write_fault(FaultType::AddMember, &format!("consumer = {}\n", text(name))))
             }
             Experiment::AddPartition(topic, count) => {
                 let keys = format!("topic = {}\npartitions = {count}\n", text(topic));
-                Some(WrittenFault::new(FaultType::AddPartitions, &keys))
+                Some(write_fault(FaultType::AddPartitions, &keys))
             }
             Experiment::Acks(..) | Experiment::Persistent(..) => None,
         }
     }
 
-    /// Builds the job that reruns a trace's plan with the changed setting.
-    pub(crate) fn rerun(self, model: &Model) -> Result<Job, String> {
-        let mut plan = plan_of(model)?.clone();
+    /// Builds the job that reruns a plan with the changed setting.
+    pub(crate) fn rerun(self, plan: &Plan) -> Result<Job, String> {
+        let mut plan = plan.clone();
         let change = match self {
             Experiment::Acks(topic, acks) => {
                 for producer in

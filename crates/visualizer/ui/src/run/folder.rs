@@ -36,6 +36,12 @@ pub(super) fn free_fork_folder(root: &Path, scenario: &Path, seed: &Path) -> Pat
     folders.find(|folder| !folder.exists()).unwrap_or_default().join(seed)
 }
 
+/// Whether a trace is in the folder of a fork.
+pub(crate) fn is_of_fork(trace: &Path) -> bool {
+    let folder = trace.ancestors().nth(2).and_then(|folder| folder.file_name()?.to_str());
+    folder.is_some_and(|name| name.starts_with("fork-"))
+}
+
 impl Job {
     /// Makes a run, sweep or fork write below `root`, and returns its folder. Other jobs stay as they are.
     pub(crate) fn write_below(&mut self, root: impl FnOnce() -> PathBuf) -> Option<PathBuf> {

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use plan::{Diagnostic, Fault, FaultType, Plan};
+use plan::{Fault, FaultType, Plan};
 use trace::{Name, Phase};
 
 use super::Job;
@@ -14,6 +14,8 @@ use crate::model::Model;
 pub(super) const OUTAGE: &str = "25s";
 /// The time after which a killed client starts again.
 pub(super) const CLIENT_OUTAGE: &str = "10s";
+/// A fault begins at a multiple of this time after the warm-up, so that a test reads well. In ns.
+const TIME_STEP: u64 = 100_000_000;
 /// The beginning of the id of every fault that a fork adds.
 const ID_PREFIX: &str = "fork-";
 
@@ -30,17 +32,9 @@ pub enum QuickFault {
     Cut(Name, Name),
 }
 
-/// A fault as in a scenario, without its id and its time.
-pub(crate) struct WrittenFault {
-    pub kind: FaultType,
-    pub text: String,
-}
-
-impl WrittenFault {
-    /// `keys` are the lines after that of the kind.
-    pub(super) fn new(kind: FaultType, keys: &str) -> WrittenFault {
-        WrittenFault { kind, text: format!("kind = \"{}\"\n{keys}", kind.name()) }
-    }
+/// Writes a fault as in a scenario, without its id and its time. `keys` are the lines after that of the kind.
+pub(super) fn write_fault(kind: FaultType, keys: &str) -> String {
+    format!("kind = \"{}\"\n{keys}", kind.name())
 }
 
 impl QuickFault {
@@ -48,7 +42,7 @@ impl QuickFault {
     ///
     /// # Errors
     /// If no fork is possible at that time, or the fault would hit nothing.
-    pub(crate) fn to_toml(self, model: &Model, now: usize) -> Result<WrittenFault, String> {
+    pub(crate) fn to_toml(self, model: &Model, now: usize) -> Result<String, String> {
         let (plan, at) = (plan_of(model)?, fork_time(model, now)?);
         let (QuickFault::Crash(node) | QuickFault::Pause(node) | QuickFault::Isolate(node) | QuickFault::Cut(node, _)) =
             self;
@@ -74,7 +68,7 @@ impl QuickFault {
                 (FaultType::Partition, format!("from = \"{node}\"\nto = \"{other}\"\nfor = \"{OUTAGE}\"\n"))
             }
         };
-        Ok(WrittenFault::new(kind, &keys))
+        Ok(write_fault(kind, &keys))
     }
 }
 
@@ -82,7 +76,7 @@ pub(super) fn is_client(plan: &Plan, node: &str) -> bool {
     plan.group("clients").is_some_and(|clients| clients.iter().any(|client| client == node))
 }
 
-pub(super) fn plan_of(model: &Model) -> Result<&Plan, String> {
+pub(crate) fn plan_of(model: &Model) -> Result<&Plan, String> {
     // Only a simulated run has phases. A ring trace may have dropped their events.
     let has_warmup = model.history().phases.iter().any(|(_, phase)| *phase == Phase::Warmup);
     if !has_warmup && model.header().dropped == 0 {
@@ -99,14 +93,16 @@ fn chaos_start(model: &Model, plan: &Plan) -> u64 {
     chaos.map_or(plan.phases.chaos_starts().nanos(), |(index, _)| model.at(*index))
 }
 
-/// The time (ns) at which the fault of a fork at the event `now` begins: that of the event, or the end of the warm-up.
+/// The time (ns) at which the fault of a fork at the event `now` begins: the round time nearest to the event, or the end
+/// of the warm-up.
 ///
 /// # Errors
 /// If the trace cannot be run again, or the chaos phase is over.
 pub(crate) fn fork_time(model: &Model, now: usize) -> Result<u64, String> {
     let plan = plan_of(model)?;
     let start = chaos_start(model, plan);
-    let (at, end) = (model.at(now).max(start), start.saturating_add(plan.phases.chaos.nanos()));
+    let after = model.at(now).saturating_sub(start).saturating_add(TIME_STEP / 2) / TIME_STEP * TIME_STEP;
+    let (at, end) = (start.saturating_add(after), start.saturating_add(plan.phases.chaos.nanos()));
     if at >= end {
         let (start, end) = (format_time(start), format_time(end));
         return Err(format!(
@@ -116,23 +112,33 @@ pub(crate) fn fork_time(model: &Model, now: usize) -> Result<u64, String> {
     Ok(at)
 }
 
+/// The same as the `at` of a fault, which counts from the end of the warm-up.
+pub(crate) fn fault_time(model: &Model, now: usize) -> Result<plan::Duration, String> {
+    Ok(plan::Duration::from_nanos(fork_time(model, now)? - chaos_start(model, plan_of(model)?)))
+}
+
+/// Whether a fork at the time `now` has to wait for the end of the warm-up, at the time `at`. Both are in ns.
+pub(crate) fn is_postponed(at: u64, now: u64) -> bool {
+    at.saturating_sub(now) > TIME_STEP
+}
+
 /// Builds the job that reruns a trace's plan with an extra fault at the event `now`, or at the end of the warm-up if
 /// that is later. `fault` is TOML as in a scenario.
 ///
 /// # Errors
 /// If the fault is invalid, `now` is after the chaos phase, or the trace has no plan that this build can run.
 pub fn fork(model: &Model, now: usize, fault: &str) -> Result<Job, String> {
-    let (plan, at) = (plan_of(model)?, fork_time(model, now)?);
-    let after = at - chaos_start(model, plan);
+    fork_plan(plan_of(model)?, fault_time(model, now)?, fault)
+}
+
+/// Builds the job that runs a plan with an extra fault, which begins this long after the warm-up.
+pub(crate) fn fork_plan(plan: &Plan, after: plan::Duration, fault: &str) -> Result<Job, String> {
+    let at = plan.phases.chaos_starts().plus(after).nanos();
     let is_taken = |id: &str| plan.faults.iter().any(|fault| fault.id == id);
     let id = (1..).map(|n| format!("{ID_PREFIX}{n}")).find(|id| !is_taken(id)).unwrap_or_default();
-    // Append the fault as text, so that a parse error can quote its lines.
-    let hidden = format!("{}\n[[fault]]\nid = \"{id}\"\nat = \"{after}ns\"\n", plan.to_toml());
-    let text = format!("{hidden}{fault}\n");
-    let forked = scenario::parse_plan("the plan", &text).map_err(|error| {
-        let messages = error.diagnostics.iter().map(|diagnostic| render(diagnostic, hidden.lines().count()));
-        messages.collect::<Vec<_>>().join("\n\n")
-    })?;
+    let text = format!("{}\n[[fault]]\nid = \"{id}\"\nat = \"{after}\"\n{fault}\n", plan.to_toml());
+    let forked = scenario::parse_plan("the plan", &text)
+        .map_err(|error| Vec::from_iter(error.diagnostics.iter().map(|it| it.message.as_str())).join("\n"))?;
     let added = forked.faults.iter().find(|fault| fault.id == id).map(describe).unwrap_or_default();
     Ok(job_for(plan, text, &format!("{added} at {}", format_time(at))))
 }
@@ -148,21 +154,6 @@ pub(super) fn job_for(plan: &Plan, text: String, change: &str) -> Job {
         out: Some(out),
         ..Job::default()
     }
-}
-
-/// Renders an error with the line numbers of the typed fault, which follows `hidden_lines` lines of the plan.
-fn render(diagnostic: &Diagnostic, hidden_lines: usize) -> String {
-    let Diagnostic { line, column, message, suggestion, source, width, .. } = diagnostic;
-    let mut text = match line.saturating_sub(hidden_lines) {
-        0 => message.clone(),
-        line if source.is_empty() => format!("line {line}: {message}"),
-        line => {
-            let (indent, carets) = (" ".repeat(column.saturating_sub(1)), "^".repeat((*width).max(1)));
-            format!("line {line}: {message}\n{source}\n{indent}{carets}")
-        }
-    };
-    text.extend(suggestion.iter().map(|help| format!("\nhelp: {help}")));
-    text
 }
 
 /// Describes the faults that forks have added to a plan, such as `crash broker-2`.
@@ -197,7 +188,7 @@ mod tests {
 
     fn inject(model: &Model, seconds: u64, fault: QuickFault) -> Result<Plan, String> {
         let now = model.index_at(seconds * SECOND);
-        let job = fork(model, now, &fault.to_toml(model, now)?.text)?;
+        let job = fork(model, now, &fault.to_toml(model, now)?)?;
         Ok(scenario::parse_plan("plan", &job.input.unwrap()).unwrap())
     }
 
@@ -233,13 +224,10 @@ mod tests {
     }
 
     #[test]
-    fn an_error_refers_to_the_lines_of_the_typed_fault() {
+    fn a_fault_begins_at_a_round_time() {
         with_mail(|model| {
-            let error = |fault| fork(model, model.index_at(20 * SECOND), fault).unwrap_err();
-            let unknown = error("kind = \"crash\"\nnode = \"leader(orders/0)\"");
-            assert!(unknown.starts_with("line 2: unknown topic `orders`\nnode = \"leader(orders/0)\"\n       ^^"));
-            assert!(error("kind = \"crash\"").starts_with("`node` is missing"));
-            assert!(error("kind = ").starts_with("line 1: "));
+            let plan = inject(model, 30, QuickFault::Crash(Name::new("broker-3"))).unwrap();
+            assert_eq!(plan.faults.last().unwrap().trigger, Trigger::At(plan::Duration::from_secs(20)));
         });
     }
 }

@@ -53,6 +53,22 @@ impl RunOptions {
         Some(RunOptions { scenario, variant, seeds: verdict["seed"].as_u64()?.to_string(), settings: String::new() })
     }
 
+    /// Reads arguments of `odradek run`. `None` if they have an option that the dialog lacks.
+    pub(crate) fn of_arguments(arguments: &str) -> Option<RunOptions> {
+        let mut words = scenario::split_command(arguments).ok()?.into_iter();
+        let mut options =
+            RunOptions { scenario: words.next().filter(|it| !it.starts_with('-'))?, ..RunOptions::default() };
+        while let Some(option) = words.next() {
+            match option.as_str() {
+                "--seed" => options.seeds = words.next()?,
+                "--variant" => options.variant = words.next()?,
+                "--set" => options.settings += &(words.next().filter(|it| !it.contains('\n'))? + "\n"),
+                _ => return None,
+            }
+        }
+        Some(options)
+    }
+
     /// Builds the job for these options.
     ///
     /// # Errors
@@ -127,6 +143,28 @@ impl FinishedRun {
         }
         let scenario = Path::new("runs").join(&self.scenario);
         self.variant.as_ref().map_or(scenario.clone(), |variant| scenario.join(variant)).join(self.seed.to_string())
+    }
+}
+
+/// A finished test, as `odradek test --json` reports it.
+#[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
+pub(crate) struct FinishedTest {
+    r#type: String,
+    /// `pass`, `accepted`, `fail` and so on.
+    status: String,
+    #[serde(default)]
+    pub reason: String,
+    pub snapshot: Option<String>,
+}
+
+impl FinishedTest {
+    pub fn read(line: &str) -> Option<FinishedTest> {
+        serde_json::from_str(line).ok().filter(|test: &FinishedTest| test.r#type == "test")
+    }
+
+    /// Whether the run has passed, and its snapshot is stored.
+    pub fn has_passed(&self) -> bool {
+        matches!(self.status.as_str(), "pass" | "accepted")
     }
 }
 

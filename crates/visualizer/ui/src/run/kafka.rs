@@ -6,6 +6,7 @@ use trace::Partition;
 use super::template::{CountedPartition, FaultExamples};
 
 pub(crate) const FAULT_EXAMPLES: FaultExamples = FaultExamples {
+    new_scenario: include_str!("new/kafka.toml"),
     api: "Produce",
     partition,
     leader: |partition| partition.map_or("broker-1".to_owned(), |partition| format!("leader({partition})")),

@@ -1,6 +1,7 @@
 //! Starts runs, sweeps and forks by running the `odradek` program as a child process.
 
 pub(crate) mod catalogue;
+pub(crate) mod draft;
 mod experiment;
 mod folder;
 mod fork;
@@ -12,13 +13,12 @@ mod template;
 
 pub(crate) use self::template::offered_faults;
 pub use experiment::Experiment;
-pub(crate) use folder::{RUNS_DIR, writable_runs_dir};
-pub(crate) use fork::WrittenFault;
+pub(crate) use folder::{RUNS_DIR, is_of_fork, writable_runs_dir};
 pub use fork::{QuickFault, fork};
-pub(crate) use fork::{added_faults, fork_time, is_added_by_fork};
+pub(crate) use fork::{added_faults, fault_time, fork_plan, fork_time, is_added_by_fork, is_postponed, plan_of};
+pub(crate) use job::FinishedTest;
 pub use job::{FinishedRun, Job, RunOptions, variants};
 pub use process::{Running, program};
 pub use scenarios::Scenarios;
 pub(crate) use scenarios::Variant;
-pub use template::fault_template;
 pub(crate) use template::{FaultExamples, Targets};

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use results::{ErrorLine, ProgressLine, WarningLine};
 
-use super::{FinishedRun, Job};
+use super::{FinishedRun, FinishedTest, Job};
 
 /// The path of `odradek`: next to this executable if it is there, and otherwise looked up on the `PATH`.
 pub fn program() -> PathBuf {
@@ -24,6 +24,8 @@ pub struct Running {
     pub job: Job,
     /// The runs finished so far.
     pub ran: Vec<FinishedRun>,
+    /// The tests finished so far.
+    pub(crate) tests: Vec<FinishedTest>,
     /// The last line of standard output that does not describe a run.
     pub answer: Option<String>,
     /// The last report of progress.
@@ -68,6 +70,7 @@ impl Running {
         Ok(Running {
             job,
             ran: Vec::new(),
+            tests: Vec::new(),
             answer: None,
             progress: None,
             reported_errors: Vec::new(),
@@ -100,6 +103,7 @@ impl Running {
     }
 
     fn handle_line(&mut self, line: String) {
+        self.tests.extend(FinishedTest::read(&line));
         match FinishedRun::read(&line) {
             Some(run) => self.ran.push(run),
             None => self.answer = Some(line),
@@ -128,7 +132,7 @@ impl Running {
         let error_text = lines.join("\n").trim().to_owned();
         // Exit status 1 means that a run failed, which is a valid result.
         Some(match status.code() {
-            Some(0 | 1) if !self.ran.is_empty() => Ok(()),
+            Some(0 | 1) if !self.ran.is_empty() || !self.tests.is_empty() => Ok(()),
             Some(0) if self.job.about.is_some() && self.answer.is_some() => Ok(()),
             _ if error_text.is_empty() => Err(format!("odradek ended without a run: {status}")),
             _ => Err(error_text),

@@ -1,4 +1,4 @@
-//! Writes the example of a fault that the fork dialog starts with.
+//! Writes the example of a fault that the editor adds.
 
 use plan::{Consumer, FaultForm, FaultGroup, FaultType, Plan, Takes};
 use trace::{Name, Partition};
@@ -11,6 +11,8 @@ pub(crate) type CountedPartition = (Partition, u32);
 
 /// The parts of an example that depend on the kind of broker.
 pub(crate) struct FaultExamples {
+    /// The scenario with which a new one begins.
+    pub new_scenario: &'static str,
     /// The request that a `hold` fault delays.
     pub api: &'static str,
     /// Chooses a partition of the plan, and prefers the selected one.
@@ -40,17 +42,8 @@ pub(crate) struct Targets {
 }
 
 impl Targets {
-    fn new(node: Option<Name>, partition: Option<Partition>) -> Targets {
-        let partition = partition.map_or("orders/0".to_owned(), |partition| partition.to_string());
-        let node = node.map_or(format!("leader({partition})"), |node| node.to_string());
-        let (server, disk) = (node.clone(), node.clone());
-        let (client, consumer) = (node.clone(), String::new());
-        Targets { node, server, disk, client, consumer, partition, api: "Produce", brokers: 3, partitions: 3 }
-    }
-
     /// Takes the names from the selection where the plan has them, and otherwise from the plan.
-    pub fn of(plan: Option<&Plan>, node: Option<Name>, partition: Option<Partition>) -> Targets {
-        let Some(plan) = plan else { return Targets::new(node, partition) };
+    pub fn of(plan: &Plan, node: Option<Name>, partition: Option<Partition>) -> Targets {
         let examples = &Support::of(plan.system()).fault_examples;
         let chosen = (examples.partition)(plan, partition);
         let partition = chosen.map(|(partition, _)| partition);
@@ -76,17 +69,12 @@ impl Targets {
         }
     }
 
-    /// The kind of fault that ends the process of the selected node.
-    pub fn crash(&self) -> FaultType {
-        if self.node == self.client && self.node != self.server { FaultType::KillClient } else { FaultType::Crash }
-    }
-
     /// Writes the TOML for a fault of this kind.
     pub fn template(&self, form: &FaultForm) -> String {
         let fault_type = FaultType::parse(form.name).unwrap_or(FaultType::Crash);
         let node = match fault_type {
             FaultType::KillClient | FaultType::Hold => &self.client,
-            FaultType::NewAddress | FaultType::PowerLoss => &self.server,
+            FaultType::Crash | FaultType::NewAddress | FaultType::PowerLoss => &self.server,
             _ if fault_type.group() == FaultGroup::Disk => &self.disk,
             _ => &self.node,
         };
@@ -126,17 +114,12 @@ impl Targets {
 
 /// The kinds that have a template. Those of applications need a step or a source of inputs, which cannot be selected. A broker can be
 /// added only if the plan leaves it out at the start, and offsets can be reset only while their group is stopped.
-pub(crate) fn offered_faults(plan: Option<&Plan>) -> Vec<FaultType> {
-    let mut kinds = plan.map_or(FaultType::ALL.to_vec(), |plan| plan.system().catalogue().faults().collect());
+pub(crate) fn offered_faults(plan: &Plan) -> Vec<FaultType> {
+    let mut kinds = Vec::from_iter(plan.system().catalogue().faults());
     kinds.retain(|kind| {
         kind.group() != FaultGroup::Application && !matches!(kind, FaultType::AddBroker | FaultType::ResetOffsets)
     });
     kinds
-}
-
-/// Writes the TOML for a fault of this kind that targets the selected node or partition.
-pub fn fault_template(form: &FaultForm, node: Option<Name>, partition: Option<Partition>) -> String {
-    Targets::new(node, partition).template(form)
 }
 
 #[cfg(test)]
@@ -155,9 +138,9 @@ mod tests {
         for plan in ["mail", "rabbitmq/mail", "activemq/mail"].map(plan) {
             let client = plan.group("clients").unwrap().remove(0);
             for node in [None, Some("auditor"), Some("leader(mail)"), Some(client.as_str())] {
-                let targets = Targets::of(Some(&plan), node.map(Name::new), Some(Partition::new("gone", 0)));
+                let targets = Targets::of(&plan, node.map(Name::new), Some(Partition::new("gone", 0)));
                 // A topic can be created only if the plan leaves it out at the start.
-                for fault_type in offered_faults(Some(&plan)).into_iter().filter(|it| *it != FaultType::CreateTopic) {
+                for fault_type in offered_faults(&plan).into_iter().filter(|it| *it != FaultType::CreateTopic) {
                     let fault = targets.template(fault_type.form());
                     let parsed =
                         scenario::parse_plan("plan", &format!("{}\n[[fault]]\nat = \"1s\"\n{fault}", plan.to_toml()));
@@ -169,13 +152,13 @@ mod tests {
     }
 
     #[test]
-    fn the_example_crashes_the_leader_of_the_selected_partition_or_the_selected_client() {
-        let example = |node: Option<&str>| {
-            let targets = Targets::of(Some(&plan("mail")), node.map(Name::new), Some(Partition::new("email", 2)));
-            targets.template(targets.crash().form())
+    fn the_example_hits_the_leader_of_the_selected_partition_or_the_selected_client() {
+        let example = |node: Option<&str>, kind: FaultType| {
+            Targets::of(&plan("mail"), node.map(Name::new), Some(Partition::new("email", 2))).template(kind.form())
         };
-        assert_eq!(example(None), "kind = \"crash\"\nnode = \"leader(email/2)\"\ndown = \"25s\"\n");
+        let leader = "kind = \"crash\"\nnode = \"leader(email/2)\"\ndown = \"25s\"\n";
+        assert_eq!(example(None, FaultType::Crash), leader);
         let client = "kind = \"kill-client\"\nnode = \"mail-service-1\"\ndown = \"10s\"\n";
-        assert_eq!(example(Some("mail-service-1")), client);
+        assert_eq!(example(Some("mail-service-1"), FaultType::KillClient), client);
     }
 }

@@ -13,6 +13,7 @@ pub(super) static SUPPORT: Support = Support {
     panels: panels::activemq::PANELS,
     navigation: app::queue::NAVIGATION,
     fault_examples: FaultExamples {
+        new_scenario: include_str!("../run/new/activemq.toml"),
         api: "transfer",
         partition: |_, _| None,
         leader: |_| "primary".to_owned(),
@@ -22,6 +23,9 @@ pub(super) static SUPPORT: Support = Support {
 };
 
 const TEXTS: Texts = Texts {
+    leaderless: "without a primary",
+    below_minimum: None,
+    degraded: None,
     former_leader: "was primary",
     exchanges: "topics",
     event_searches: &[

@@ -46,6 +46,12 @@ pub(crate) struct Texts {
     pub frames: &'static str,
     /// The same as a heading.
     pub frames_heading: &'static str,
+    /// The words after the count of partitions or queues that have no running leader.
+    pub leaderless: &'static str,
+    /// The same for those that have too few replicas for a write, if the broker has replicas.
+    pub below_minimum: Option<&'static str>,
+    /// The same for those that lack any replica.
+    pub degraded: Option<&'static str>,
     /// The role of a stopped broker that was the last leader.
     pub former_leader: &'static str,
     /// The caption of the map's column between the producers and the brokers.

@@ -9,6 +9,9 @@ pub(super) const TEXTS: Texts = Texts {
     // With queues, `messages` means their contents.
     frames: "frames",
     frames_heading: "Frames",
+    leaderless: "without a leader",
+    below_minimum: Some("without a majority"),
+    degraded: Some("short of a member"),
     former_leader: "was leader",
     exchanges: "exchanges",
     setup_job: "creates the queues",

@@ -11,6 +11,7 @@ pub(super) static SUPPORT: Support = Support {
     panels: panels::rabbitmq::PANELS,
     navigation: app::queue::NAVIGATION,
     fault_examples: FaultExamples {
+        new_scenario: include_str!("../run/new/rabbitmq.toml"),
         api: "basic.publish",
         partition: |_, _| None,
         leader: |_| "broker-1".to_owned(),

@@ -9,24 +9,26 @@ use crate::support::{focus, go_to, model, run, stored_trace};
 
 #[test]
 #[ignore = "slow"]
-fn the_map_and_the_timeline_follow_the_primary_and_the_lock_with_and_without_a_plan() {
+fn the_queues_and_the_timeline_follow_the_primary_and_the_lock_with_and_without_a_plan() {
     let planned = stored_trace("failover");
     let header = Header { plan: String::new(), ..planned.header().clone() };
     let served = Model::new(header, planned.events().to_vec(), None);
     for trace in [planned, served] {
         let mut harness = open(trace, None);
         go_to(&mut harness, "4s");
-        assert_shown(&harness, &["broker-1 is the primary", "on broker-2: standby", "on store-1: lock: broker-1"]);
-        assert_shown(&harness, &["on broker-1: topic orders", "on broker-1: stock-0:orders: ", "durable subscription"]);
+        assert_shown(
+            &harness,
+            &["broker-1: primary", "row of queue stock-0:orders: primary broker-1", "durable subscription"],
+        );
         go_to(&mut harness, "6s");
-        assert_shown(&harness, &["on store-1: lock: free", "row of queue stock-0:orders: primary none for"]);
+        assert_shown(&harness, &["row of queue stock-0:orders: primary none for"]);
         assert_shown(
             &harness,
             &["there is no primary for 3.", "the primary is broker-2", "the lock is held by broker-2"],
         );
         run(&mut harness, Command::Jump(Jump::LeaderChange, Direction::Forward));
         assert_eq!(model(&harness).kind_name(focus(&harness)), "PrimaryChanged");
-        assert_shown(&harness, &["broker-2 is the primary", "on store-1: lock: broker-2"]);
+        assert_shown(&harness, &["broker-2: primary"]);
     }
 }
 

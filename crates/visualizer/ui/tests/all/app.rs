@@ -55,22 +55,23 @@ fn a_deep_link_with_a_partition_keeps_the_offset_that_the_violation_is_about() {
 
 #[test]
 #[ignore = "slow"]
-fn a_node_can_be_hidden_from_the_map_and_shown_again() {
+fn a_node_can_be_hidden_from_the_timeline_and_shown_again() {
     let mut harness = example(true, Theme::Dark);
-    let on_map = |harness: &egui_kittest::Harness<App>| harness.query_all_by_label("zk-2").count();
-    let before = on_map(&harness);
-    run(&mut harness, Command::Node("zk-2".into()));
+    let has_lane =
+        |harness: &egui_kittest::Harness<App>| harness.query_all_by_label_contains("lane broker-1").count() > 0;
+    run(&mut harness, Command::Node("broker-1".into()));
+    assert!(has_lane(&harness));
     harness.key_press(Key::H);
     harness.run_ok();
-    assert_eq!((before, on_map(&harness)), (1, 0));
-    harness.get_by_label("hidden: zk-2").click();
+    assert!(!has_lane(&harness));
+    harness.get_by_label("hidden: broker-1").click();
     harness.run_ok();
     assert!(harness.state().view().unwrap().hidden.is_empty());
     harness.key_press(Key::H);
     harness.run_ok();
     harness.key_press(Key::H);
     harness.run_ok();
-    assert!(harness.query_by_label("hidden: zk-2").is_none());
+    assert!(harness.query_by_label("hidden: broker-1").is_none());
 }
 
 #[test]
@@ -177,14 +178,14 @@ fn shortcuts_are_ignored_while_a_text_field_has_focus() {
 #[ignore = "slow"]
 fn layouts_switch_by_key_and_by_button() {
     let mut harness = example(true, Theme::Dark);
-    harness.get_by_label("Cluster");
+    harness.get_by_label("Outline");
     harness.key_press(Key::Num3);
     harness.run_ok();
     assert_eq!(harness.state().view().unwrap().preset, Preset::Log);
-    assert!(harness.query_by_label("Cluster").is_none());
+    assert!(harness.query_by_label("Map").is_none());
     harness.get_by_label("Investigate").click();
     harness.run_ok();
-    harness.get_by_label("Cluster");
+    harness.get_by_label("Map");
 }
 
 #[test]

@@ -18,7 +18,7 @@ use crate::support::{example, model, run};
 #[ignore = "slow"]
 fn the_banner_and_the_result_lead_with_the_number_of_lost_records() {
     let mut harness = example(true, Theme::Dark);
-    run(&mut harness, Command::Layout(Preset::Triage));
+    run(&mut harness, Command::Layout(Preset::Events));
     let banner = "507 of 1,283 acknowledged records were lost, as the scenario expects.";
     assert_eq!(Story::of(model(&harness)).sentence, banner);
     harness.get_by_label("507 lost");

@@ -67,7 +67,7 @@ fn the_selected_partition_changes_with_the_focus_only_in_follow_mode() {
         harness.run_ok();
         assert_eq!(harness.state().view().unwrap().focus.partition, Some(chosen));
     }
-    harness.get_by_label("Follow the event").click();
+    harness.key_press(Key::E);
     harness.run_ok();
     run(&mut harness, Command::Filter("kind:BecameLeader partition:email/0".into()));
     run(&mut harness, Command::First);

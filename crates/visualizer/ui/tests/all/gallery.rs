@@ -27,13 +27,19 @@ fn assert_layout_snapshot(theme: Theme, preset: Preset, name: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn all_panels_dark() {
+fn events_layout_dark() {
+    assert_layout_snapshot(Theme::Dark, Preset::Events, "events-dark");
+}
+
+#[test]
+#[ignore = "slow"]
+fn investigate_dark() {
     assert_layout_snapshot(Theme::Dark, Preset::Triage, "triage-dark");
 }
 
 #[test]
 #[ignore = "slow"]
-fn all_panels_light() {
+fn investigate_light() {
     assert_layout_snapshot(Theme::Light, Preset::Triage, "triage-light");
 }
 
@@ -98,8 +104,18 @@ fn two_traces_side_by_side_dark() {
 
 #[test]
 #[ignore = "slow"]
-fn fork_dialog_dark() {
-    assert_overlay_snapshot(Theme::Dark, Command::AskFork, "fork-dark");
+fn editor_dark() {
+    let mut harness = example(true, Theme::Dark);
+    for command in [Command::Layout(Preset::Watch), Command::GoTo(INSTANT.parse().unwrap()), Command::Edit] {
+        run(&mut harness, command);
+    }
+    for form in ["producer order-service", "topic orders"] {
+        harness.get_by_label(form).click();
+        harness.run_ok();
+    }
+    harness.remove_cursor();
+    harness.run_ok();
+    harness.snapshot("editor-dark");
 }
 
 fn assert_tour_snapshot(theme: Theme, name: &str) {

@@ -6,7 +6,7 @@ use visualizer_ui::app::command::Command;
 use visualizer_ui::app::{App, Settings, Start};
 
 use crate::runs::{RunsFolder, wait_for_label, wait_until};
-use crate::support::{harness, has_label, stored_trace};
+use crate::support::{harness, has_label, real_program, stored_trace};
 
 /// Hurries to the next pause.
 fn wait_for_pause(harness: &mut Harness<App>) {
@@ -40,20 +40,19 @@ fn a_lesson_pauses_at_its_note_and_frames_its_subject() {
 #[ignore = "slow"]
 fn clicks_alone_lead_from_the_gallery_through_each_lesson_and_its_experiment_to_mail() {
     let (runs, mut app) = (RunsFolder::new("lessons"), App::new(Settings::default(), Start::default()));
-    app.run_with(std::env::var_os("ODRADEK").expect("ODRADEK names the program; run `.ci/slow-tests --app`").into());
+    app.run_with(real_program());
     app.keep_runs_in(runs.0.clone());
     let mut harness = harness(app);
     wait_for_label(&mut harness, "Begin the lessons");
     click(&mut harness, "Begin the lessons");
-    let results =
-        ["mail-service-0 (paused)", "row orders/3: ", "mail-service-0 (down)", "mail-service-2", " orders that no"];
-    for (number, result) in (1..).zip(results) {
+    for number in 1..=5 {
         wait_for_label(&mut harness, &format!("Lesson {number} / 5"));
         wait_for_pause(&mut harness);
+        assert_eq!(harness.state().lesson_matches_its_text(), Some(true), "lesson {number}");
         click(&mut harness, "Try it: ");
         wait_until(&mut harness, "the experiment", |harness| harness.state().view().is_some_and(|view| view.playing));
         wait_for_pause(&mut harness);
-        assert!(has_label(&harness, result), "lesson {number} lacks {result}");
+        assert_eq!(harness.state().lesson_matches_its_text(), Some(true), "experiment {number}");
         click(&mut harness, if number < 5 { "Next" } else { "Watch a whole cluster" });
     }
     wait_until(&mut harness, "mail", |harness| {

@@ -2,9 +2,11 @@
 
 mod activemq;
 mod app;
+mod editor;
 mod figures;
 mod first_screen;
 mod gallery;
+mod large;
 mod lessons;
 mod map;
 mod map_content;
@@ -19,4 +21,5 @@ mod start;
 mod support;
 mod timeline;
 mod topics;
+mod truth;
 mod watch;

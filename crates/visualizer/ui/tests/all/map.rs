@@ -53,7 +53,15 @@ fn a_failover_of_kafka_shows_both_leaders_and_the_waiting_service() {
 fn a_failover_of_rabbitmq_shows_both_leaders_and_the_cut_links() {
     let instants: [(&str, &[&str]); 3] = [
         ("5.9s", &["mail on broker-2: leader", "notify: direct"]),
-        ("13.5s", &["broker-2: cut off", "mail on broker-1: leader, from broker-2", "broker-2 to broker-3: cut"]),
+        (
+            "13.5s",
+            &[
+                "broker-2: cut off",
+                "mail on broker-1: leader, from broker-2",
+                "broker-2 to broker-3: cut",
+                "count: 1 short of a member",
+            ],
+        ),
         ("22s", &["mail on broker-1: leader, from broker-2", "mail on broker-2: in sync"]),
     ];
     assert_failover(watch(stored_trace("quorum"), Theme::Light), "rabbitmq", instants);

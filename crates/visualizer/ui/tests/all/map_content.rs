@@ -96,8 +96,10 @@ fn a_classic_queue_is_unavailable_while_its_only_broker_is_down() {
     let model = trace("tests/data/transient");
     let [before, during, after] = [5, 8, 12].map(|seconds| content(&model, seconds));
     assert_eq!([&before, &during, &after].map(|it| roles(it, "mail")), [["only copy"], ["was leader"], ["only copy"]]);
-    assert_flow(&during, "shop-0 -> broker-1 stalled");
-    assert_flow(&after, "broker-1 -> mailer-0 passes");
+    // Both clients have moved to broker-2.
+    assert_flow(&during, "shop-0 -> broker-2 stalled");
+    assert_flow(&after, "broker-1 -> broker-2 passes");
+    assert_flow(&after, "broker-2 -> mailer-0 passes");
     assert_eq!((during.producers[0].backlog, after.consumers[0].backlog), (4, 9));
 }
 

@@ -36,7 +36,7 @@ fn the_first_screen_shows_the_queue_and_no_word_of_kafka() {
         &harness,
         &[
             "row of queue mail: leader none for 0.0 s",
-            "on broker-1: mail: down",
+            "queue mail has no leader: broker-1 is down",
             "depth of mail: at most",
             "mail led by broker-1",
             "mail without a leader for 3.0 s",

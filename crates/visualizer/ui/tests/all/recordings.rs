@@ -31,11 +31,11 @@ fn a_recording_opens_at_its_failure_and_has_no_control_that_needs_the_desktop() 
     let mut harness = open(FAILURE);
     let view = harness.state().view().unwrap();
     assert_eq!((view.preset, view.focus.violation), (Preset::Triage, Some(0)));
-    for command in [Command::Layout(Preset::Topics), Command::Help, Command::AskFork, Command::Gallery] {
+    for command in [Command::Layout(Preset::Topics), Command::Help, Command::Edit, Command::Gallery] {
         run(&mut harness, command);
     }
     assert!(!harness.state().view().unwrap().overlays.dialogs.any());
-    for label in ["Scenarios", "Fork", "Compare", "+ partition", "Ctrl+R"] {
+    for label in ["Scenarios", "Editor", "Compare", "+ partition", "Ctrl+R"] {
         assert!(!has_label(&harness, label), "{label}");
     }
 }

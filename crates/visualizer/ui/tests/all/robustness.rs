@@ -81,7 +81,7 @@ fn exercise_ui(model: Model) -> Harness<'static, App> {
     let mut app = App::new(Settings::default(), Start::default());
     app.show(model, None);
     let mut harness = harness(app);
-    for preset in [Preset::Watch, Preset::Triage, Preset::Log] {
+    for preset in [Preset::Watch, Preset::Health, Preset::Events, Preset::Log] {
         run(&mut harness, Command::Layout(preset));
         for key in [Key::End, Key::Home, Key::ArrowRight, Key::ArrowLeft, Key::V, Key::L, Key::X, Key::C, Key::R] {
             harness.key_press(key);
@@ -94,7 +94,7 @@ fn exercise_ui(model: Model) -> Harness<'static, App> {
         run(&mut harness, Command::Fit);
         harness.render().unwrap();
     }
-    run(&mut harness, Command::Layout(Preset::Triage));
+    run(&mut harness, Command::Layout(Preset::Events));
     harness
 }
 

@@ -98,25 +98,16 @@ fn a_quick_fault_plays_both_runs_from_just_before_it_even_if_the_fork_fails() {
 
 #[test]
 #[ignore = "slow"]
-fn the_fork_dialog_runs_as_it_stands_and_explains_a_time_that_is_too_late() {
-    let runs = RunsFolder::new("fork-dialog");
-    let mut harness = mail_at("50s", &runs);
-    run(&mut harness, Command::AskFork);
-    harness.get_by_label_contains("No fault can begin after 45.000s");
-    let example = |harness: &mut Harness<App>, time: &str| {
-        run(harness, Command::GoTo(time.parse().unwrap()));
-        run(harness, Command::AskFork);
-        harness.state().view().unwrap().overlays.dialogs.fork.as_ref().unwrap().text.clone()
-    };
-    assert!(example(&mut harness, "15s").contains("\"broker-1\""), "the leader of email/0 is down");
-    assert!(example(&mut harness, "1s").contains("leader(email/0)"));
-    harness.get_by_label("The same run, with another fault at 10.000s");
-    harness.get_by_label("Run it beside this one").click();
+fn the_editor_adds_a_fault_at_the_shown_moment_and_runs_it_beside_the_original() {
+    let runs = RunsFolder::new("editor-fork");
+    let mut harness = mail_at("30.02s", &runs);
+    for label in ["Edit", "Add a fault", "pause", "Run beside the original"] {
+        harness.get_by_label(label).click();
+        harness.run_steps(3);
+    }
     wait_for_label(&mut harness, "Close the second trace");
-    run(&mut harness, Command::AskFork);
-    harness.key_press(Key::Escape);
-    harness.run_steps(2);
-    assert!(harness.query_by_label("Run it beside this one").is_none(), "one Esc closes the dialog");
+    let plan = std::fs::read_to_string(runs.0.join("small-mail/fork-1/1/plan.toml")).unwrap();
+    assert!(plan.contains("at = \"20s\"") && plan.contains("kind = \"pause\""), "{plan}");
 }
 
 #[test]

@@ -6,7 +6,6 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 use figures::story::Kind;
 use figures::text::{counted, format_time, grouped};
@@ -16,6 +15,8 @@ use visualizer_ui::app::story::Story;
 use visualizer_ui::layout::map::overlapping_labels;
 use visualizer_ui::layout::result_table;
 use visualizer_ui::model::{Model, Periods, load};
+
+use crate::support::odradek;
 
 const SCENARIOS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../scenarios");
 /// The runs without `ODRADEK_ALL_SEEDS`: a loss, and each queue broker. The test of lag adds aborted transactions.
@@ -35,15 +36,10 @@ struct Views {
 
 impl Views {
     /// Runs the scenario with this text.
-    fn of(name: &str, text: &str, variant: Option<&str>) -> Views {
-        let program = std::env::var_os("ODRADEK").expect("ODRADEK names the program; run `.ci/slow-tests --app`");
+    fn of(text: &str, variant: Option<&str>) -> Views {
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("scenario.toml"), text).unwrap();
-        let output = |arguments: &[&str]| {
-            let output = Command::new(&program).args(arguments).current_dir(&folder).output().unwrap();
-            assert!(matches!(output.status.code(), Some(0 | 1)), "{name}: {}", String::from_utf8_lossy(&output.stderr));
-            String::from_utf8(output.stdout).unwrap()
-        };
+        let output = |arguments: &[&str]| odradek(folder.path(), arguments);
         let mut arguments = vec!["run", "scenario.toml", "--verbose", "--out", "run"];
         arguments.extend(variant.into_iter().flat_map(|variant| ["--variant", variant]));
         let screen = output(&arguments);
@@ -56,12 +52,13 @@ impl Views {
 
     /// Runs the scenario with this text, and compares the views.
     fn compare(name: &str, text: &str, variant: Option<&str>) -> Views {
-        let mut views = Views::of(name, text, variant);
+        let mut views = Views::of(text, variant);
         views.compare_counts();
         views.compare_groups();
         views.compare_stories();
         views.compare_violations();
         views.compare_leaders();
+        views.compare_losses();
         views.check_map();
         views.mismatches.iter_mut().for_each(|mismatch| mismatch.insert_str(0, &format!("{name}: ")));
         views
@@ -209,6 +206,17 @@ impl Views {
         self.mismatches.extend(mismatches);
     }
 
+    /// Compares the map's count of lost records, at each tenth of the run, with the result.
+    fn compare_losses(&mut self) {
+        let figures = self.model.outcome().expect("the verdict is beside the trace").figures();
+        let total = figures.iter().find(|figure| figure.label == "lost").and_then(|figure| figure.count);
+        let end = self.model.span().1;
+        let counts = Vec::from_iter((0..=10).map(|tenth| self.model.lost_at(end * tenth / 10)));
+        if !counts.is_sorted() || counts[10] != total {
+            self.mismatches.push(format!("the map counts {counts:?} lost, the result {total:?}"));
+        }
+    }
+
     /// Lays the map out at five instants, one of them two seconds after the first fault.
     fn check_map(&mut self) {
         let end = self.model.span().1;
@@ -351,7 +359,7 @@ name = "app"
 command = ["sh", "-c", "echo asked a1; echo done a1; echo asked b2; sleep 100"]
 facts = { asked = "asked (..)", done = "done (..)" }
 "#;
-    let Views { page, model, .. } = Views::of("flow", text, None);
+    let Views { page, model, .. } = Views::of(text, None);
     let headline = "1 of 2 inputs has no output in the flow fact(asked) to fact(done).";
     assert!(page.contains(headline), "{page}");
     assert!(Story::of(&model).sentence.starts_with(headline));

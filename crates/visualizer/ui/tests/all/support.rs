@@ -23,12 +23,12 @@ impl TestRenderer for Renderer {
     }
 }
 
-/// The settings that open traces in the layout Investigate.
+/// The settings that open traces in the layout Events, which has most panels.
 pub fn investigating() -> Settings {
-    Settings { preset: Preset::Triage, ..Settings::default() }
+    Settings { preset: Preset::Events, ..Settings::default() }
 }
 
-/// Opens the bundled example in Investigate, or at the tour's first step.
+/// Opens the bundled example in Events, or at the tour's first step.
 pub fn example(tour_seen: bool, theme: Theme) -> Harness<'static, App> {
     let mut app = App::new(Settings { theme, ..investigating() }, Start::default());
     app.show_example();
@@ -44,7 +44,32 @@ pub fn stored_trace(name: &str) -> Model {
     load(&path).wait().expect("failed to load the trace").model
 }
 
-/// Opens a run in which a leader and then a mail server crash, in Investigate.
+/// The program `odradek`, for the tests that need real runs.
+pub fn real_program() -> std::path::PathBuf {
+    std::env::var_os("ODRADEK").expect("ODRADEK names the program; run `.ci/slow-tests --app`").into()
+}
+
+/// Runs `odradek` in `folder`, and returns what it printed. A failed run is no error.
+pub fn odradek(folder: &std::path::Path, arguments: &[&str]) -> String {
+    let output = std::process::Command::new(real_program()).args(arguments).current_dir(folder).output().unwrap();
+    assert!(matches!(output.status.code(), Some(0 | 1)), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).unwrap()
+}
+
+/// Runs `odradek run` with these arguments into `folder/run`, and loads the trace.
+pub fn new_trace(folder: &std::path::Path, arguments: &[&str]) -> Model {
+    odradek(folder, &[&["run", "--out", "run"], arguments].concat());
+    load(&folder.join("run/trace.jsonl.zst")).wait().unwrap().model
+}
+
+/// Opens a trace in a layout.
+pub fn open_in(model: Model, preset: Preset) -> Harness<'static, App> {
+    let mut app = App::new(Settings { preset, tour_seen: true, ..Settings::default() }, Start::default());
+    app.show(model, None);
+    harness(app)
+}
+
+/// Opens a run in which a leader and then a mail server crash, in Events.
 pub fn mail() -> Harness<'static, App> {
     let mut app = App::new(investigating(), Start::default());
     app.show(stored_trace("mail"), None);

@@ -68,7 +68,7 @@ fn both_searches_open_a_layout_that_shows_their_result() {
     assert_eq!(preset(&harness), Preset::Topics);
     run(&mut harness, Command::Search);
     type_text(&mut harness, "crash");
-    assert_eq!((preset(&harness), &*harness.state().view().unwrap().filter.text), (Preset::Triage, "crash"));
+    assert_eq!((preset(&harness), &*harness.state().view().unwrap().filter.text), (Preset::Events, "crash"));
 }
 
 #[test]

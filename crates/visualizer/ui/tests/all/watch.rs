@@ -62,10 +62,9 @@ fn the_toolbar_is_one_row_and_nothing_moves_when_time_passes_or_a_notice_appears
     let positions = |harness: &Harness<App>| -> [Rect; 3] {
         [harness.get_by_label("Play").rect(), harness.get_by_label("More").rect(), view(harness).places[&Pane::Map]]
     };
-    for (width, labels) in [
-        (1280.0, &["Open\u{2026}", "Go to"][..]),
-        (900.0, &["Scenarios", "Fork\u{2026}", "Compare\u{2026}", "Investigate"]),
-    ] {
+    for (width, labels) in
+        [(1280.0, &["Open\u{2026}", "Go to"][..]), (900.0, &["Scenarios", "Edit", "Find", "Investigate"])]
+    {
         harness.set_size(vec2(width, 800.0));
         run(&mut harness, Command::First);
         let before = positions(&harness);

@@ -47,6 +47,11 @@ impl App {
         }
     }
 
+    /// Closes the gallery, and the trace that was open before it.
+    pub(in crate::app) fn close_gallery(&mut self) {
+        self.start_state.gallery = None;
+    }
+
     /// Paints the gallery, with the progress of a run above it.
     pub(in crate::app) fn gallery_ui(&mut self, ui: &mut Ui, commands: &mut Vec<Command>) {
         self.show_gallery();

@@ -5,13 +5,14 @@ mod gallery;
 use std::path::{Path, PathBuf};
 
 use crate::app::command::Command;
-use crate::app::runs::ForkDialog;
 use crate::app::start::gallery::GalleryState;
 use crate::app::{App, lessons};
 use crate::layout::format_time;
 use crate::model::{At, Model};
 use crate::panels::start::OpenVariant;
-use crate::run::{Experiment, Job, QuickFault, Scenarios, WrittenFault, fork, fork_time, writable_runs_dir};
+use crate::run::{
+    Experiment, Job, QuickFault, Scenarios, fault_time, fork, fork_time, is_postponed, plan_of, writable_runs_dir,
+};
 
 /// The time before an added fault from which a fork plays, in ns.
 const LEAD_IN: u64 = 2_000_000_000;
@@ -37,9 +38,15 @@ pub(super) enum Playback {
     FromStart,
     /// From shortly before the added fault, which begins at this time in ns.
     Fork(u64),
+    /// From shortly before the first difference from the run beside it.
+    Difference,
 }
 
 impl StartState {
+    /// The folder in which `scenarios/` and `runs/` are.
+    pub(super) fn project_folder(&self) -> PathBuf {
+        self.runs_dir.as_deref().and_then(Path::parent).map(Path::to_owned).unwrap_or_default()
+    }
     pub(super) fn has_shown_gallery(&self) -> bool {
         self.gallery.is_some()
     }
@@ -79,41 +86,62 @@ impl App {
 
     /// Reruns the plan with `fault` at the focus.
     pub(super) fn inject(&mut self, fault: QuickFault) {
-        self.fork_with(|model, now| with_fault(model, now, fault.to_toml(model, now)?));
+        self.add_fault(|model, now| fault.to_toml(model, now));
     }
 
     /// Reruns the plan with a change.
     pub(super) fn try_experiment(&mut self, experiment: Experiment) {
-        self.fork_with(|model, now| match experiment.to_fault() {
-            Some(fault) => with_fault(model, now, fault),
-            None => Ok((experiment.rerun(model)?, None)),
-        });
+        match experiment.to_fault() {
+            Some(fault) => self.add_fault(|_, _| Ok(fault)),
+            None => {
+                self.promote_fault_target();
+                let Some(session) = &self.session else { return };
+                self.start_fork(plan_of(&session.model).and_then(|plan| experiment.rerun(plan)));
+            }
+        }
     }
 
-    /// Starts the job that `build` returns with its fault, if it adds one.
-    fn fork_with(&mut self, build: impl FnOnce(&Model, usize) -> Result<(Job, Option<WrittenFault>), String>) {
-        let second = self.beside.as_mut().and_then(|it| std::mem::take(&mut it.is_fault_target).then_some(&it.session));
-        let is_second = second.is_some();
+    /// Runs the experiment of the lesson that is shown.
+    pub(super) fn try_lesson(&mut self) {
+        let Some(session) = &self.session else { return };
+        let Some(lesson) = session.view.lesson else { return };
+        self.start_fork(lessons::experiment(&session.model, lesson));
+    }
+
+    /// Reruns the plan with the fault that `write` returns for the focus. While the editor is open, that gets the fault.
+    fn add_fault(&mut self, write: impl FnOnce(&Model, usize) -> Result<String, String>) {
+        let second = self.beside.as_ref().filter(|beside| beside.is_fault_target).map(|beside| &beside.session);
         let Some(session) = second.or(self.session.as_ref()) else { return };
         let (model, now) = (&session.model, session.view.focus.event);
-        let has_programs = model.plan().is_some_and(plan::Plan::has_processes);
-        let (job, fault) = match build(model, now) {
-            Ok(forked) => forked,
+        let (at, fault) = match write(model, now).and_then(|fault| Ok((fault_time(model, now)?, fault))) {
+            Ok(written) => written,
             Err(problem) => return self.fail(problem),
         };
+        let has_programs = model.plan().is_some_and(plan::Plan::has_processes);
+        let job = fork(model, now, &fault);
+        if has_programs || self.open_editor().is_some() {
+            return self.change_and_run(|draft| {
+                draft.add_fault(at, &fault);
+                Ok(())
+            });
+        }
+        self.promote_fault_target();
+        self.start_fork(job);
+    }
+
+    /// Makes the second run the one that a new fork is compared with, if the fork comes from its panels.
+    fn promote_fault_target(&mut self) {
+        if self.beside.as_ref().is_some_and(|beside| beside.is_fault_target) {
+            self.run(Command::KeepBeside);
+        }
+    }
+
+    fn start_fork(&mut self, job: Result<Job, String>) {
         self.failure = None;
-        if is_second {
-            // The second run becomes the one that the new fork is compared with.
-            self.session = self.beside.take().map(|beside| beside.session);
-            self.run(Command::CloseBeside);
+        match job {
+            Ok(job) => self.start_run(job),
+            Err(problem) => self.fail(problem),
         }
-        if !has_programs {
-            return self.start_run(job);
-        }
-        // The dialog names the programs before they start.
-        let (kind, text) = fault.map(|fault| (fault.kind.name(), fault.text)).unwrap_or_default();
-        self.session.iter_mut().for_each(|session| session.view.playing = false);
-        self.dialogs().fork = Some(ForkDialog { kind, text, problem: None });
     }
 
     /// Called after a loaded trace has been shown.
@@ -133,6 +161,10 @@ impl App {
         match self.start_state.playback.take() {
             Some(Playback::FromStart) => self.play_from_start(),
             Some(Playback::Fork(at)) => self.play_fork(at),
+            Some(Playback::Difference) => {
+                let difference = self.session.as_ref().and_then(|it| Some(it.model.at(it.view.parts_at?)));
+                self.play_from(difference.unwrap_or(0).saturating_sub(LEAD_IN));
+            }
             None => {}
         }
     }
@@ -140,15 +172,21 @@ impl App {
     /// Plays both runs from shortly before `at` (ns), where they begin to differ.
     pub(super) fn play_fork(&mut self, at: u64) {
         let Some(session) = &mut self.session else { return };
-        let is_postponed = session.model.at(session.view.focus.event) < at;
-        session.view.playing = false;
-        self.run(Command::GoTo(At::Time(at.saturating_sub(LEAD_IN))));
-        self.run(Command::Play);
-        self.session.iter_mut().for_each(|session| lessons::pause_after_experiment(&mut session.view, at));
+        if let Some(times) = lessons::experiment_times(&session.view, &session.model) {
+            self.play_from(times.start);
+            return self.session.iter_mut().for_each(|session| session.view.pause_at = Some(times.end));
+        }
+        let is_postponed = is_postponed(at, session.model.at(session.view.focus.event));
+        self.play_from(at.saturating_sub(LEAD_IN));
         if let Some(session) = self.session.as_mut().filter(|_| is_postponed) {
             session.view.notice =
                 Some(format!("The warm-up has no faults, so this one begins at {}.", format_time(at)));
         }
+    }
+
+    fn play_from(&mut self, time: u64) {
+        self.run(Command::GoTo(At::Time(time)));
+        self.run(Command::Play);
     }
 
     /// Starts a run that waited for its variants, and gives the toolbar those of the open run.
@@ -158,8 +196,4 @@ impl App {
         let variant = self.start_state.variant.as_ref().filter(|(trace, _)| Some(trace) == file);
         OpenVariant::publish(context, variant.map(|(_, variant)| variant));
     }
-}
-
-fn with_fault(model: &Model, now: usize, fault: WrittenFault) -> Result<(Job, Option<WrittenFault>), String> {
-    Ok((fork(model, now, &fault.text)?, Some(fault)))
 }

@@ -1,13 +1,12 @@
 //! The layouts that only ActiveMQ needs: the primary, its standbys, and the store with its lock.
 
-pub(crate) mod cluster;
 mod rows;
 mod subject;
 
 use super::{Layouts, map, queue};
 
 pub(crate) const LAYOUTS: Layouts = Layouts {
-    arrange_nodes: cluster::arrange_nodes,
+    obstacle_of_wait: queue::table::obstacle_of_wait,
     node_role: subject::node_role,
     node_trouble: subject::node_trouble,
     node_facts: subject::node_facts,

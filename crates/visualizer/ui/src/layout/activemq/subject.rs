@@ -1,16 +1,15 @@
 //! Describes ActiveMQ's nodes and queues for the map and the inspector.
 
-use state::ClusterState;
+use state::{ClusterState, limit_name};
 use trace::Name;
 
-use super::cluster::{limits, lock_label};
 use crate::layout::map::content::queue::blocked_publisher;
 use crate::layout::subject::{fact, format_list};
 
 pub(super) fn node_role(state: &ClusterState, node: Name) -> Option<String> {
     let store = &state.queueing.store;
     if store.node == Some(node) {
-        return Some(lock_label(state));
+        return Some(store.lock_holder.map_or("lock: free".into(), |holder| format!("lock: {holder}")));
     }
     state.broker_role(node).map(|_| if store.primaries.contains(&node) { "primary" } else { "standby" }.to_owned())
 }
@@ -36,6 +35,12 @@ pub(super) fn node_facts(state: &ClusterState, node: Name) -> Vec<(String, Strin
     let consumed: Vec<Name> = consumed.map(|(name, _)| *name).collect();
     facts.extend((!consumed.is_empty()).then(|| fact("consumes", format_list(consumed.iter()))));
     facts
+}
+
+/// The limits that a broker has reached.
+fn limits(state: &ClusterState, broker: Name) -> impl Iterator<Item = String> {
+    let resources = state.queueing.brokers.get(&broker).into_iter().flat_map(|view| &view.alarms);
+    resources.map(|resource| format!("at its {}", limit_name(*resource)))
 }
 
 /// The topic whose messages a queue gets.

@@ -10,6 +10,7 @@ mod result;
 pub(super) mod rows;
 pub(super) mod subject;
 pub(super) mod transactions;
+mod waits;
 
 #[cfg(test)]
 mod tests;
@@ -17,7 +18,7 @@ mod tests;
 use super::{Layouts, map};
 
 pub(crate) const LAYOUTS: Layouts = Layouts {
-    arrange_nodes: |_, _, _| {},
+    obstacle_of_wait: waits::obstacle,
     node_role: map::content::kafka::node_role,
     node_trouble: |_, _| None,
     node_facts: subject::broker_facts,

@@ -29,6 +29,11 @@ pub(super) fn channel_of(chip: &Chip) -> Option<Channel> {
     if let ChipKey::Channel(channel) = chip.key { Some(channel) } else { None }
 }
 
+/// The name, the role, the trouble and the zone of a broker.
+pub(super) fn describe_broker(broker: &Broker) -> String {
+    describe(&broker.node) + &broker.zone.map(|zone| format!(", in zone {zone}")).unwrap_or_default()
+}
+
 impl Builder<'_> {
     /// Adds the brokers as a stack if their chips fit, or else as a grid.
     pub fn add_brokers(&mut self) {
@@ -45,7 +50,15 @@ impl Builder<'_> {
         let spacious = (self.columns.brokers.height() + WIDE_GAP) / brokers.len() as f32 - WIDE_GAP;
         let height = spacious.clamp(height_at(USUAL_CHIP_PITCH), height_at(MAX_CHIP_PITCH));
         let names = widest(brokers.iter().flat_map(|broker| &broker.chips).map(|chip| chip.name.as_str()), BODY);
-        for (broker, rect) in brokers.iter().zip(self.columns.brokers.rows(brokers.len(), height, (CARD_GAP, 60.0))) {
+        let rects = Vec::from_iter(self.columns.brokers.rows(brokers.len(), height, (CARD_GAP, 60.0)));
+        let mut first = 0;
+        for zone in brokers.chunk_by(|one, next| one.zone == next.zone) {
+            let (top, bottom) = (rects[first], rects[first + zone.len() - 1]);
+            let area = Rect::new(top.left - 3.0, top.top - 3.0, top.width() + 6.0, bottom.bottom - top.top + 6.0);
+            self.map.zones.extend(zone[0].zone.map(|_| area));
+            first += zone.len();
+        }
+        for (broker, rect) in brokers.iter().zip(rects) {
             self.add_header(broker, rect);
             let pitch = (rect.height() - HEADER_HEIGHT - CARD_PADDING) / chips as f32;
             for (i, chip) in broker.chips.iter().enumerate() {
@@ -62,9 +75,10 @@ impl Builder<'_> {
         if let Some((text, tone)) = trouble(node) {
             line.phrase_about(node, text, SMALL, Align::Right, tone);
         }
+        line.whole(broker.zone.map_or("", Name::as_str), SMALL, Align::Left, Tone::Muted);
         line.whole(node.role.as_deref().unwrap_or(""), SMALL, Align::Left, Tone::Text);
         let icon = Some(point(rect.left + CHIP_INSET + 12.0, header.centre().y));
-        let (subject, description) = (Subject::Broker(node.name), describe(node));
+        let (subject, description) = (Subject::Broker(node.name), describe_broker(broker));
         self.map.cards.push(Card { status: node.status, icon, ..Card::new(rect, subject, description) });
         let port = Port { rect: header, column: Column::Brokers, node: Some(node.name), name: node.name.to_string() };
         self.add_port(port, [End::Node(node.name)]);

@@ -1,6 +1,6 @@
 //! Routes the flows. Flows between the same two shapes share a line.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use trace::Name;
 
@@ -55,6 +55,15 @@ impl Builder<'_> {
                 bundle.cut = cut;
             }
         }
+        // A line to the frame of many brokers shows trouble only if no flow in it works. The tiles show which brokers fail.
+        let is_healthy =
+            |(is_stalled, is_blocked, ..): &(bool, Option<bool>, usize, usize)| !is_stalled && is_blocked.is_none();
+        let healthy: BTreeSet<_> =
+            bundles.keys().filter(|key| is_healthy(key)).map(|(.., from, to)| (*from, *to)).collect();
+        let is_frame = |port: usize| self.ports[port].column == Column::Brokers && self.ports[port].node.is_none();
+        bundles.retain(|key @ (.., from, to), _| {
+            is_healthy(key) || !(healthy.contains(&(*from, *to)) && (is_frame(*from) || is_frame(*to)))
+        });
         let first = self.map.wires.len();
         for ((_, _, from, to), bundle) in &bundles {
             self.add_bundle(bundle, *from, *to);

@@ -2,8 +2,8 @@
 
 use trace::Name;
 
-use super::brokers::{CHIP_GAP, CHIP_INSET, channel_of};
-use super::builder::{Builder, Column, Port, describe, name_tone, trouble};
+use super::brokers::{CHIP_GAP, CHIP_INSET, channel_of, describe_broker};
+use super::builder::{Builder, Column, Port, name_tone, trouble};
 use super::content::{Broker, Chip, ChipRole, End, Status};
 use super::frame::{CARD_GAP, CARD_PADDING, HEADER_HEIGHT};
 use super::geometry::{Rect, point};
@@ -16,6 +16,8 @@ const MIN_REPLICA_PITCH: f32 = 16.5;
 /// The space between two tiles, and around the grid.
 const TILE_GAP: f32 = 3.0;
 const MAX_TILE_HEIGHT: f32 = 90.0;
+/// The height of a zone's name above its tiles.
+const ZONE_CAPTION: f32 = 14.0;
 /// The preferred width of a tile, in heights.
 const TILE_ASPECT: f32 = 1.5;
 
@@ -32,16 +34,32 @@ impl Builder<'_> {
         self.add_port(port, brokers.iter().map(|broker| End::Node(broker.node.name)));
 
         let inner = frame.inset(TILE_GAP, 0.0).band(TILE_GAP, frame.height() - TILE_GAP);
-        let pitch =
-            |columns: usize| (inner.width() / columns as f32, inner.height() / brokers.len().div_ceil(columns) as f32);
+        let zones = Vec::from_iter(brokers.chunk_by(|one, next| one.zone == next.zone));
+        let has_zones = brokers.iter().any(|broker| broker.zone.is_some());
+        let has_captions = has_zones && zones.len() as f32 * ZONE_CAPTION <= inner.height() / 3.0;
+        let caption = if has_captions { ZONE_CAPTION } else { 0.0 };
+        let room = inner.height() - caption * zones.len() as f32;
+        let rows = |columns: usize| zones.iter().map(|zone| zone.len().div_ceil(columns)).sum::<usize>() as f32;
+        let pitch = |columns: usize| (inner.width() / columns as f32, room / rows(columns));
         let size = |columns: &usize| (pitch(*columns).0 / TILE_ASPECT).min(pitch(*columns).1);
         let Some(columns) = (1..=brokers.len()).max_by(|a, b| size(a).total_cmp(&size(b))) else { return };
         let (width, full_height) = pitch(columns);
         let height = full_height.min(MAX_TILE_HEIGHT);
-        let top = inner.top + inner.height() * (1.0 - height / full_height) / 2.0;
-        for (i, broker) in brokers.iter().enumerate() {
-            let (x, y) = (inner.left + (i % columns) as f32 * width, top + (i / columns) as f32 * height);
-            self.add_tile(broker, Rect::new(x, y, width - TILE_GAP, height - TILE_GAP));
+        let mut top = inner.top + room * (1.0 - height / full_height) / 2.0;
+        for zone in &zones {
+            let name = zone[0].zone.map_or("no zone".to_owned(), |name| format!("zone {name}"));
+            self.line(Rect::new(inner.left + 2.0, top - 1.0, inner.width() - 6.0, caption)).elided(
+                &name,
+                SMALL,
+                Align::Left,
+                Tone::Muted,
+            );
+            top += caption;
+            for (i, broker) in zone.iter().enumerate() {
+                let (x, y) = (inner.left + (i % columns) as f32 * width, top + (i / columns) as f32 * height);
+                self.add_tile(broker, Rect::new(x, y, width - TILE_GAP, height - TILE_GAP));
+            }
+            top += zone.len().div_ceil(columns) as f32 * height;
         }
         self.add_replicas(area.band(area.height() - replicas, replicas));
     }
@@ -80,7 +98,7 @@ impl Builder<'_> {
                 on_tile(tone),
             );
         }
-        let description = format!("{}, {leads}", describe(node));
+        let description = format!("{}, {leads}", describe_broker(broker));
         let icon = (node.status != Status::Up).then(|| point(rect.right - 4.0, rect.top + 4.0));
         let subject = Subject::Broker(node.name);
         self.map.cards.push(Card {

@@ -25,6 +25,8 @@ pub(crate) struct MapLayout {
     /// Points per unit.
     pub scale: f32,
     pub bounds: Rect,
+    /// The areas behind the brokers of each zone.
+    pub zones: Vec<Rect>,
     pub cards: Vec<Card>,
     pub chips: Vec<ChipShape>,
     pub wires: Vec<Wire>,

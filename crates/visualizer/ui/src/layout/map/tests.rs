@@ -29,7 +29,12 @@ fn cluster(brokers: usize, consumers: usize) -> MapContent {
         let (role, text) = if id == 1 { (ChipRole::Leader, "leader") } else { (ChipRole::Follower, "in sync") };
         let (name, figure) = ("email/0".into(), "1,204".into());
         let chip = Chip { key, name, role, role_text: text.into(), was_leader: false, figure, details: Vec::new() };
-        Broker { node: node(&format!("broker-{id}")), leads: 0, chips: (id <= 3).then_some(chip).into_iter().collect() }
+        Broker {
+            node: node(&format!("broker-{id}")),
+            zone: None,
+            leads: 0,
+            chips: (id <= 3).then_some(chip).into_iter().collect(),
+        }
     };
     let consumers: Vec<Client> = (0..consumers).map(|index| client("mail", index)).collect();
     let leader = End::Chip("broker-1".into(), key);

@@ -1,6 +1,5 @@
-//! The layouts that only queue brokers need: the brokers' chips, the queues table, timeline lanes and descriptions.
+//! The layouts that only queue brokers need: the queues table, timeline lanes and descriptions.
 
-pub(super) mod cluster;
 pub(super) mod lanes;
 pub(super) mod rows;
 pub(super) mod subject;

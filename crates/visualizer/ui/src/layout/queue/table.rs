@@ -8,7 +8,7 @@ use state::{ClusterState, QueueState};
 use trace::{DeadLetter, Name, QueueType, QuorumRole, RemovalReason, broker_name};
 
 use crate::layout::grouped;
-use crate::model::{Model, Severity};
+use crate::model::{Condition, Model, Severity, Wait, service_of};
 
 /// The limit on a queue's listed messages.
 const MAX_MESSAGES: usize = 12;
@@ -46,7 +46,9 @@ impl QueueRow {
             (Some(leader), None) => {
                 (if problem.is_some() { Severity::Warning } else { Severity::Normal }, leader.to_string())
             }
-            _ => (Severity::Error, format!("none for {:.1} s", queue.leaderless_for(state.at) as f64 / 1e9)),
+            // Only a pause leaves a queue without service while it has a leader.
+            (Some(leader), Some(_)) => (Severity::Error, format!("{leader} (paused)")),
+            (None, _) => (Severity::Error, format!("none for {:.1} s", queue.leaderless_for(state.at) as f64 / 1e9)),
         };
         QueueRow {
             queue: name,
@@ -87,6 +89,28 @@ pub fn queue_rows(state: &ClusterState) -> Vec<QueueRow> {
 pub(super) fn queue_row(state: &ClusterState, name: Name) -> Option<QueueRow> {
     let is_reported = |it: &&QueueState| it.queue_type.is_some() || it.leader.is_some() || !it.copies.is_empty();
     Some(QueueRow::of(state, name, state.queueing.queues.get(&name).filter(is_reported)?))
+}
+
+/// The problem of a waiting service's own node, or else that of its queue.
+pub(in crate::layout) fn obstacle_of_wait(
+    model: &Model,
+    state: &ClusterState,
+    service: Name,
+    wait: &Wait,
+) -> Option<String> {
+    let queue = wait.partition.topic;
+    let mut nodes = state.nodes.keys().filter(|node| service_of(**node) == Some(service));
+    if let Some(obstacle) = nodes.find_map(|node| state.obstacle_of_node(*node)) {
+        return Some(obstacle.words);
+    }
+    // A queue that only lacks a member works.
+    let channel = model.channels(state).into_iter().find(|it| it.channel.as_partition() == wait.partition)?;
+    let has_alarm = state.queueing.brokers.values().any(|broker| !broker.alarms.is_empty());
+    let has_leader_obstacle = channel.leader.is_none_or(|leader| state.obstacle_of_node(leader).is_some());
+    if has_alarm || has_leader_obstacle || channel.has(Condition::BelowMinimum) {
+        return Some(state.obstacle_of_queue(queue)?.words);
+    }
+    None
 }
 
 /// A broker's part in a queue.

@@ -2,7 +2,7 @@
 
 use trace::{EventKind, Name};
 
-use crate::layout::{Axis, View, chips, queue_details, queue_lanes, queue_rows, result_table};
+use crate::layout::{Axis, View, queue_details, queue_lanes, queue_rows, result_table};
 use crate::model::Model;
 use crate::model::queue_tests::{failover, id, mail};
 
@@ -31,18 +31,14 @@ fn a_crash_leaves_a_queue_without_a_leader_and_a_deletion_does_not() {
 }
 
 #[test]
-fn the_table_and_the_chips_show_the_queue_at_the_focus() {
+fn the_table_and_the_counts_show_the_queue_at_the_focus() {
     let model = failover().model();
     let sentence = |index| queue_rows(&model.state_at(index))[0].sentence();
     assert_eq!(sentence(8), "leader none for 2.0 s, 1 ready, 0 unacknowledged, 0 dead-lettered");
     assert_eq!(sentence(15), "leader broker-2, 0 ready, 1 unacknowledged, 1 dead-lettered");
     let state = model.state_at(15);
-    let texts = |broker: &str, limit| -> Vec<String> {
-        chips(&state, Name::new(broker), None, limit).into_iter().map(|chip| chip.text).collect()
-    };
-    assert_eq!([texts("broker-1", 3), texts("broker-2", 3)], [["mail: down"], ["mail: leader, 1"]]);
-    assert_eq!(texts("broker-3", 3), ["disk alarm", "mail: follower"]);
-    assert_eq!(texts("broker-3", 1), ["disk alarm"]);
+    let counts = |index| model.channel_counts(&model.state_at(index));
+    assert_eq!([counts(8).leaderless, counts(15).leaderless, counts(15).degraded], [1, 0, 1]);
     let messages = queue_details(&model, &state, 15, mail()).messages;
     assert_eq!(messages, [(id(1), "dead-lettered: expired".to_owned()), (id(0), "delivered".to_owned())]);
 }

@@ -1,6 +1,5 @@
 //! The layouts that only RabbitMQ needs: the members and leaders of queues, alarms, and the metadata store.
 
-pub(crate) mod cluster;
 mod rows;
 mod subject;
 
@@ -9,7 +8,7 @@ use plan::ExchangeType;
 use super::{Layouts, map, queue};
 
 pub(crate) const LAYOUTS: Layouts = Layouts {
-    arrange_nodes: cluster::spread_nodes,
+    obstacle_of_wait: queue::table::obstacle_of_wait,
     node_role: subject::node_role,
     node_trouble: subject::node_trouble,
     node_facts: subject::node_facts,

@@ -3,7 +3,6 @@
 use state::{ClusterState, QueueState};
 use trace::{Name, broker_id};
 
-use super::cluster::warnings;
 use crate::layout::MemberRole;
 use crate::layout::map::content::queue::blocked_publisher;
 use crate::layout::queue::table::members;
@@ -45,6 +44,13 @@ pub(super) fn node_facts(state: &ClusterState, node: Name) -> Vec<(String, Strin
     let is_blocked = state.queueing.publishers.get(&node).is_some_and(|it| it.is_blocked_by_alarm);
     facts.extend(is_blocked.then(|| fact("connection", "blocked by an alarm")));
     facts
+}
+
+/// A broker's alarms, and whether it has paused itself.
+fn warnings(state: &ClusterState, broker: Name) -> Vec<String> {
+    let Some(view) = state.queueing.brokers.get(&broker) else { return Vec::new() };
+    let alarms = view.alarms.iter().map(|resource| format!("{resource} alarm"));
+    alarms.chain(view.is_paused_as_minority.then(|| "paused as a minority".to_owned())).collect()
 }
 
 /// The type and the durability of a queue.

@@ -5,6 +5,7 @@ use trace::{Name, Phase};
 use super::row::{Bar, Chart, ROW_HEIGHT, Row, Section, Style, Target};
 use super::{Marker, OperationColumn, counts_by_column, markers, phases};
 use crate::layout::{Axis, LagLane, ServiceLane, Span, View, WaitBar, format_time, grouped};
+use crate::model::wording::node::is_final_stop;
 use crate::model::{CaptionKind, Downtime, FaultItem, Interval, Model, service_of};
 
 /// The width of a column of activity, in points.
@@ -159,7 +160,8 @@ pub(super) fn node_row(model: &Model, view: &View, node: Name) -> Row {
         let label = format!("{status} for {}", span.seconds());
         Some(Bar::new(span, style, [label.clone(), status.to_owned()], format!("{node} {label}")))
     };
-    let bars = downtimes.iter().filter_map(bar).collect();
+    let downtimes = Vec::from_iter(downtimes.iter().filter(|downtime| !is_final_stop(model, downtime.from)));
+    let bars = downtimes.iter().copied().filter_map(bar).collect();
     Row { chart: Chart::Uptime(node), is_quiet: downtimes.is_empty(), ..Row::new(Section::Nodes, node.as_str(), bars) }
 }
 

@@ -110,6 +110,9 @@ fn row(at: Instant, channel: Channel, reader: Option<Name>, room: usize) -> Row 
         group.members.values().find(|member| member.assigned.contains(&partition)).map(|member| member.client)
     });
     let position = owner.and_then(|owner| at.state.clients.get(&owner)?.partitions.get(&partition)?.position);
+    // An earlier owner may have read further than the present one.
+    let members = at.state.clients.values().filter(|client| group.is_some() && client.membership.group == reader);
+    let read_to = members.filter_map(|client| client.partitions.get(&partition)?.position).max().max(position);
     let shared = reader.and_then(|reader| at.state.share_groups.get(&reader)?.partitions.get(&partition));
     let (cursor_name, cursor) = match (shared, group) {
         (Some(shared), _) => ("start offset", Some(shared.start_offset())),
@@ -122,7 +125,7 @@ fn row(at: Instant, channel: Channel, reader: Option<Name>, room: usize) -> Row 
         let sent = record.and_then(|record| at.model.records().sent(record));
         let key = sent.and_then(|sent| text_of(&at.model.events()[sent])).map(|text| text.key.clone());
         let is_held =
-            shared.map_or(Some(offset) < position, |it| it.in_flight.get(&offset).is_some_and(Option::is_some));
+            shared.map_or(Some(offset) < read_to, |it| it.in_flight.get(&offset).is_some_and(Option::is_some));
         let state = match () {
             () if Some(offset) < cursor => CellState::Done,
             () if is_held => CellState::Delivered,
@@ -133,13 +136,20 @@ fn row(at: Instant, channel: Channel, reader: Option<Name>, room: usize) -> Row 
         Cell::Record { number: offset.to_string(), key: key.unwrap_or_default(), state, target }
     };
     let focus = cursor.unwrap_or(if reader.is_some() { start } else { end });
+    let losses = at.model.losses().filter(|losses| losses.are_timed).map_or(&[][..], |losses| losses.until(at.time));
+    let lost = losses.iter().filter(|loss| loss.channel == channel).count() as u64;
+    let room = room.saturating_sub(usize::from(lost > 0));
     let (slots, index) = window((end - start) as u64, (focus - start).max(0) as u64, room);
     let lag = reader.and_then(|reader| at.model.lag(at.state, reader, partition)).map(|lag| lag.max(0) as u64);
     let parts = [cursor.map(|it| format!("{cursor_name} {it}")), lag.map(|lag| format!("lag {}", grouped(lag)))];
     Row {
         name: partition.to_string(),
         leader: stored.leader.filter(|_| stored.leaderless_since.is_none()).map(broker_name),
-        cells: slots.into_iter().map(|slot| slot.into_cell(cell)).collect(),
+        cells: slots
+            .into_iter()
+            .map(|slot| slot.into_cell(cell))
+            .chain((lost > 0).then_some(Cell::Lost(lost)))
+            .collect(),
         cursor: cursor.map(|_| index),
         progress: Phrase::new(Vec::from_iter(parts.into_iter().flatten()).join(", "), false),
         owner: match (owner, group) {

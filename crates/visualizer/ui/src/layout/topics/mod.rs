@@ -6,6 +6,7 @@ pub(crate) mod queue;
 use state::ClusterState;
 use trace::Name;
 
+use crate::model::wording::node::has_ended;
 use crate::model::{Channel, Model, RecordId};
 use crate::run::Experiment;
 
@@ -54,6 +55,7 @@ impl Phrase {
     /// A client's name, with its state if that is not ordinary.
     fn of_client(at: Instant, node: Name) -> Phrase {
         let state = match at.state.nodes.get(&node) {
+            Some(_) if has_ended(at.model, at.state, node) => None,
             Some(process) if !process.up => Some("down"),
             Some(process) if process.paused => Some("paused"),
             _ => super::MemberState {
@@ -82,7 +84,7 @@ pub(crate) struct Heading {
 #[derive(Clone, PartialEq, Debug, Default)]
 pub(crate) struct Row {
     pub name: String,
-    /// `None` without a running leader.
+    /// `None` if no broker serves the partition or queue.
     pub leader: Option<Name>,
     pub cells: Vec<Cell>,
     /// The index of the first cell that the reader has not finished.
@@ -109,8 +111,15 @@ pub(crate) enum CellState {
 /// A record, or several that do not fit.
 #[derive(Clone, PartialEq, Debug)]
 pub(crate) enum Cell {
-    Record { number: String, key: String, state: CellState, target: Target },
+    Record {
+        number: String,
+        key: String,
+        state: CellState,
+        target: Target,
+    },
     Omitted(u64),
+    /// So many acknowledged records that the leader lacks.
+    Lost(u64),
 }
 
 /// The selection that a click on a record makes.

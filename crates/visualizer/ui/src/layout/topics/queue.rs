@@ -89,7 +89,7 @@ fn row(at: Instant, channel: Channel, _: Option<Name>, room: usize) -> Row {
     let dead_letters = (queue.dead_letters > 0).then(|| format!("{} dead-lettered", grouped(queue.dead_letters)));
     Row {
         name: at.state.topic_of(name).map_or(name.to_string(), str::to_owned),
-        leader: queue.leader.filter(|_| queue.leaderless_since.is_none()),
+        leader: queue.leader,
         cells: slots.into_iter().map(|slot| slot.into_cell(cell)).collect(),
         cursor: Some(cursor),
         progress: Phrase::new(format!("{} ready, {} unacknowledged", grouped(ready), grouped(unacked)), false),

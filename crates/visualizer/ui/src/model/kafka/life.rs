@@ -6,7 +6,7 @@ use figures::kafka::life::{Location, Trail, follow};
 use judge::Fate;
 use trace::{Abandonment, EventKind, Name, Partition, ShareOutcome, broker_name};
 
-use crate::model::{Life, LifeEvent, LifeStep, Model, ReaderFate, RecordId, service_of};
+use crate::model::{Channel, Life, LifeEvent, LifeStep, Model, ReaderFate, RecordId, service_of};
 
 /// One reader's handling of the record.
 #[derive(Clone, Copy, Default)]
@@ -14,6 +14,10 @@ struct ReaderProgress {
     processed: u32,
     skipped: Option<Name>,
     has_committed: bool,
+    /// Whether the reader is a program, of which only the fetches and commits are visible.
+    is_program: bool,
+    /// Whether a broker has sent the record to that program.
+    has_fetched: bool,
     /// The fate that a share group or a failing consumer gave the record, unless a member processed it.
     settled: Option<Fate>,
 }
@@ -43,6 +47,9 @@ impl Model {
             ReaderProgress { skipped: Some(reason), .. } if reason.as_str() == "initial" => Fate::SentBeforeStart,
             ReaderProgress { skipped: Some(_), .. } => Fate::Skipped,
             _ if is_superseded => Fate::Superseded,
+            ReaderProgress { has_fetched: true, has_committed: true, .. } => Fate::Committed,
+            ReaderProgress { has_fetched: true, .. } => Fate::Uncommitted,
+            ReaderProgress { is_program: true, has_committed: true, .. } => Fate::Skipped,
             ReaderProgress { has_committed: true, .. } => Fate::CommittedOnly,
             _ => Fate::Unread,
         };
@@ -51,7 +58,7 @@ impl Model {
             for (reader, progress) in self.progress(partition, &trail) {
                 fates.push(ReaderFate {
                     reader,
-                    is_group: self.groups().all.contains_key(&reader),
+                    is_group: progress.is_program || self.groups().all.contains_key(&reader),
                     fate: fate(&progress),
                 });
             }
@@ -63,13 +70,21 @@ impl Model {
             steps.insert(position, LifeStep { index, what: LifeEvent::Aborted(reason) });
         }
         let lost = is_acked && !is_in_log && !is_deleted && !is_expired;
-        Life { record, steps, fates, lost, aborted: abort.is_some() }
+        Life { record, steps, fates, flow_failures: self.flow_failures_of(record), lost, aborted: abort.is_some() }
     }
 
     /// The progress of each of the partition's readers with a record.
     fn progress(&self, partition: Partition, trail: &Trail) -> BTreeMap<Name, ReaderProgress> {
         let mut readers = self.readers_of(partition);
         for event in self.events() {
+            if let EventKind::Served { partition: of, base_offset, records, client, .. } = event.kind
+                && let offsets = (base_offset..base_offset.saturating_add(records.into()))
+                && trail.locations.iter().any(|it| it.partition == of && offsets.contains(&it.offset))
+                && let Some(route) = self.traffic().reads.get(&(client, Channel::Partition(of)))
+                && let Some(progress) = readers.get_mut(&route.group.unwrap_or(client))
+            {
+                progress.has_fetched = progress.is_program;
+            }
             if let EventKind::SharePartitionLoaded { group, partition: of, start_offset, .. } = event.kind
                 && trail.locations.iter().any(|it| it.partition == of && it.offset < start_offset)
                 && let Some(progress) = readers.get_mut(&group)
@@ -130,7 +145,12 @@ impl Model {
         });
         let readers = reading_clients.map(|(node, client)| client.membership.group.unwrap_or(*node));
         let owners = self.groups().all.iter().filter(|(_, group)| group.owners.contains_key(&partition));
-        readers.chain(owners.map(|(group, _)| *group)).map(|reader| (reader, ReaderProgress::default())).collect()
+        let built_in = readers.chain(owners.map(|(group, _)| *group)).map(|reader| (reader, ReaderProgress::default()));
+        let routes = self.traffic().reads.iter().filter(|((client, channel), _)| {
+            *channel == Channel::Partition(partition) && self.programs().role(*client).is_some()
+        });
+        let program = ReaderProgress { is_program: true, ..ReaderProgress::default() };
+        routes.filter_map(|(_, route)| Some((route.group?, program))).chain(built_in).collect()
     }
 
     /// The number of groups and standalone consumers that read a partition during the run.

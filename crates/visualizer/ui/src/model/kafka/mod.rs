@@ -1,8 +1,10 @@
 //! The indexes that only Kafka needs: partition logs, leaders, ISRs, controllers, consumer groups and transactions.
 
+pub(super) mod conditions;
 pub(super) mod groups;
 pub(super) mod history;
 mod life;
+pub(crate) mod losses;
 pub(super) mod transactions;
 
 use plan::System;
@@ -15,6 +17,8 @@ pub(crate) const INDEXING: Indexing = Indexing {
     recognizes: |_, _| false,
     initial_state: |_| ClusterState::default(),
     stores: &[],
+    channels: conditions::channels,
+    losses: losses::losses,
     // The model keeps Kafka's indexes for every trace, because direct calls between services are recorded as records.
     push: |_, _, _| {},
     waits: |model, service| model.services.waits(service, model.last_state(), &model.transactions),

@@ -62,7 +62,7 @@ impl StepLoader {
             }
             if is_last || problem.is_some() {
                 match describe_problem(problem, self.is_compressed) {
-                    Ok(problem) => model.set_problem(problem),
+                    Ok(problem) => model.finish_reading(problem),
                     Err(error) => return Some(Err(error)),
                 }
                 if let Some(verdict) = &self.verdict {

@@ -1,5 +1,6 @@
 //! The indexes that only queue brokers need: depths, leaders, alarms, the waits of clients, and messages.
 
+pub(super) mod conditions;
 mod entries;
 mod facts;
 mod messages;

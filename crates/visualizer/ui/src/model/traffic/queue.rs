@@ -45,11 +45,14 @@ impl Pending {
 
 /// Whether a delivered frame carries a client's message.
 fn is_publish(frame: &FrameInfo) -> bool {
-    let has_message = matches!(
+    has_message(frame) && broker_id(frame.peer).is_none()
+}
+
+fn has_message(frame: &FrameInfo) -> bool {
+    matches!(
         (frame.protocol, frame.api.as_str()),
         (Protocol::Amqp, "basic.publish" | "transfer") | (Protocol::OpenWire, "Message") | (Protocol::Stomp, "SEND")
-    );
-    has_message && broker_id(frame.peer).is_none()
+    )
 }
 
 /// The exchange from which a queue took a message: the one that it was published to, or else the only one that is bound.
@@ -63,6 +66,11 @@ fn last_exchange(state: &ClusterState, queue: Name, published_to: Option<Name>) 
 }
 
 impl Traffic {
+    pub(super) fn push_sent_frame(&mut self, index: usize, sender: Name, frame: FrameInfo) {
+        if has_message(&frame) && broker_id(sender).is_none() && broker_id(frame.peer).is_some() {
+            self.publisher_brokers.entry(sender).or_default().set(index, frame.peer);
+        }
+    }
     pub(super) fn push_queue(&mut self, events: &[Event], index: usize, event: &Event, state: &ClusterState) {
         let node = event.node;
         match event.kind {
@@ -106,14 +114,16 @@ impl Traffic {
             EventKind::MessageReceived { queue, .. } => {
                 open(&mut self.reads, (node, Channel::Queue(queue)), index).passed.add(event.at, 1);
             }
-            EventKind::ConsumerAdded { queue, client, .. } => {
-                let client = self.consumer_name(client, queue, index);
-                open(&mut self.reads, (client, Channel::Queue(queue)), index);
+            EventKind::ConsumerAdded { queue, client, consumer, .. } => {
+                let (client, channel) = (self.consumer_name(client, queue, index), Channel::Queue(queue));
+                let peer = state.queueing.queues.get(&queue).and_then(|it| it.consumers.get(&consumer));
+                let via = self.via(channel, peer.map_or(node, |peer| peer.broker));
+                open(&mut self.reads, (client, channel), index).via.set(index, via);
             }
             EventKind::MessageAssigned { queue, consumer, .. } if is_applied(queue, event, state) => {
                 let Some(peer) = state.queueing.queues[&queue].consumers.get(&consumer) else { return };
                 let (client, channel) = (self.consumer_name(peer.client, queue, index), Channel::Queue(queue));
-                let via = self.via(channel, node);
+                let via = self.via(channel, peer.broker);
                 let route = open(&mut self.reads, (client, channel), index);
                 route.via.set(index, via);
                 if !is_built_in(client, state) {

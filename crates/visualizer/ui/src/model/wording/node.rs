@@ -1,12 +1,12 @@
 //! Plain words for a node's condition, and for the nodes that belong to the runner and not to the scenario.
 
 use state::ClusterState;
-use trace::{Name, StopReason};
+use trace::{EventKind, Name, StopReason};
 
-use crate::model::{Model, Severity};
+use crate::model::{Model, Severity, service_of};
 
 /// A node's condition in a word or two. The severity is `Trace` for a node that is not meant to run.
-pub(crate) fn condition(state: &ClusterState, node: Name) -> (String, Severity) {
+pub(crate) fn condition(model: &Model, state: &ClusterState, node: Name) -> (String, Severity) {
     let (text, severity) = match state.nodes.get(&node) {
         None => ("not started", Severity::Trace),
         Some(process) if process.paused => ("paused", Severity::Warning),
@@ -15,10 +15,25 @@ pub(crate) fn condition(state: &ClusterState, node: Name) -> (String, Severity) 
             Some(kind) => return (describe_fault(kind), Severity::Warning),
             None => ("up", Severity::Normal),
         },
-        Some(process) if process.stopped == Some(StopReason::Exit) => ("ended", Severity::Trace),
+        Some(process) if process.stopped == Some(StopReason::Exit) || has_ended(model, state, node) => {
+            ("ended", Severity::Trace)
+        }
         Some(_) => ("down", Severity::Error),
     };
     (text.to_owned(), severity)
+}
+
+/// Whether the runner has stopped the node for the final read, which it does to a producer by killing it.
+pub(crate) fn has_ended(model: &Model, state: &ClusterState, node: Name) -> bool {
+    let stop = state.nodes.get(&node).filter(|process| !process.up).and_then(|process| model.index_of(process.event));
+    stop.is_some_and(|stop| is_final_stop(model, stop))
+}
+
+/// Whether the event with this index stops a client in the last phase.
+pub(crate) fn is_final_stop(model: &Model, index: usize) -> bool {
+    let event = &model.events()[index];
+    let is_orderly = matches!(event.kind, EventKind::NodeStopped { reason: StopReason::Crash | StopReason::Exit });
+    is_orderly && service_of(event.node).is_some() && model.groups().stopped.is_some_and(|stopped| stopped < index)
 }
 
 /// The kind of the latest active fault that targets a running node.

@@ -1,6 +1,6 @@
 //! The legend's rows for Kafka.
 
-use crate::panels::legend::{Row, Section};
+use crate::panels::legend::Section;
 use crate::theme::Tokens;
 
 pub(super) fn logs(tokens: &Tokens) -> Section {
@@ -15,8 +15,4 @@ pub(super) fn logs(tokens: &Tokens) -> Section {
         ("aborted", tokens.waiting, "a record of an aborted transaction, which read_committed skips"),
     ];
     ("Replica logs and transactions", rows)
-}
-
-pub(super) fn cluster(tokens: &Tokens) -> Vec<Row> {
-    vec![("\u{25c6}", tokens.zookeeper, "a ZooKeeper node, or its message")]
 }

@@ -3,7 +3,7 @@
 use egui::{Align, Layout, Rect, RichText, Shape, Stroke, StrokeKind, Ui, UiBuilder, pos2, vec2};
 
 use crate::app::lessons::{Part, Text};
-use crate::layout::topics::{CellState, Heading, Instant, Line};
+use crate::layout::topics::{Cell, CellState, Heading, Line};
 use crate::panels::Scene;
 use crate::panels::topics::LINE_HEIGHT;
 use crate::panels::topics::row::{self, RowStyle};
@@ -21,30 +21,33 @@ const TEXT_HEIGHT: f32 = 170.0;
 const ARROW: f32 = 14.0;
 
 pub(super) fn ui(scene: &Scene, part: Part, text: &str, ui: &mut Ui) {
-    let room = ui.available_rect_before_wrap().shrink2(vec2(24.0, 12.0));
-    let zoom_for_height = (room.height() - HEADING_HEIGHT - TEXT_HEIGHT) / (MAX_ROWS * LINE_HEIGHT);
-    let zoom = (room.width() / ROW_WIDTH).min(zoom_for_height).clamp(1.0, MAX_ZOOM);
-    let style = RowStyle { zoom, lesson: Some(part) };
-    let size = vec2(ROW_WIDTH * zoom, HEADING_HEIGHT + MAX_ROWS * LINE_HEIGHT * zoom + TEXT_HEIGHT);
-    let area = Rect::from_center_size(room.center(), size.min(room.size()).max(egui::Vec2::ZERO));
+    let is_stacked = super::is_narrow(ui);
+    let room = ui.available_size() - vec2(if is_stacked { 16.0 } else { 48.0 }, 24.0);
+    let zoom_for_height = (room.y - HEADING_HEIGHT - TEXT_HEIGHT) / (MAX_ROWS * LINE_HEIGHT);
+    let zoom = (room.x / ROW_WIDTH).min(zoom_for_height).clamp(1.0, MAX_ZOOM);
+    let size = vec2(ROW_WIDTH * zoom, HEADING_HEIGHT + MAX_ROWS * LINE_HEIGHT * zoom + TEXT_HEIGHT).min(room);
+    egui::ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
+        let corner = pos2(ui.max_rect().center().x - size.x / 2.0, ui.max_rect().top() + (room.y - size.y) / 2.0);
+        let area = Rect::from_min_size(corner, size.max(egui::Vec2::ZERO));
+        let style = RowStyle { zoom, is_stacked, lesson: Some(part) };
+        ui.scope_builder(UiBuilder::new().max_rect(area), |ui| show(scene, (part, style), text, ui));
+    });
+}
 
-    let at = Instant {
-        model: scene.model,
-        state: &scene.state,
-        event: scene.view.focus.event,
-        time: scene.view.now(scene.model),
-    };
-    let contents = &scene.model.layouts().contents;
+fn show(scene: &Scene, (part, style): (Part, RowStyle), text: &str, ui: &mut Ui) {
+    let (at, contents, area) = (scene.instant(), &scene.model.layouts().contents, ui.max_rect());
+    let row_height = LINE_HEIGHT * if style.is_stacked { 1.8 } else { style.zoom };
     let mut framed = Rect::NOTHING;
-    let mut top = area.top();
+    ui.spacing_mut().item_spacing.y = 0.0;
     for (index, line) in (contents.lines)(at).into_iter().enumerate() {
-        let height = if matches!(line, Line::Heading(..)) { HEADING_HEIGHT } else { LINE_HEIGHT * zoom };
-        let rect = Rect::from_min_size(pos2(area.left(), top), vec2(area.width(), height));
-        let mut ui = ui.new_child(UiBuilder::new().max_rect(rect).id_salt(index));
-        top += height;
         match line {
-            Line::Heading(source, reader) => show_heading(scene, (contents.heading)(at, source, reader), part, &mut ui),
+            Line::Heading(source, reader) => {
+                ui.scope(|ui| show_heading(scene, (contents.heading)(at, source, reader), part, ui));
+                ui.add_space(if style.zoom > 1.0 { 22.0 } else { 10.0 });
+            }
             Line::Row(channel, reader) => {
+                let (_, rect) = ui.allocate_space(vec2(area.width(), row_height));
+                let ui = ui.new_child(UiBuilder::new().max_rect(rect).id_salt(index));
                 let row = (contents.row)(at, channel, reader, style.room(rect.width()));
                 let columns = row::paint(scene, &row, style, &ui, &mut Vec::new());
                 framed |= match part {
@@ -52,6 +55,9 @@ pub(super) fn ui(scene: &Scene, part: Part, text: &str, ui: &mut Ui) {
                     Part::Records => columns.name | columns.cells,
                     Part::Progress => columns.cells | columns.reader,
                     Part::Owners => columns.reader,
+                    Part::Leaders if row.cells.iter().any(|cell| matches!(cell, Cell::Lost(_))) => {
+                        columns.name | columns.cells
+                    }
                     Part::Leaders => columns.name,
                 };
             }
@@ -68,9 +74,10 @@ fn show_heading(scene: &Scene, heading: Heading, part: Part, ui: &mut Ui) {
     let tokens = scene.tokens;
     let language = scene.view.language.as_str();
     let word = |text: Text| RichText::new(text.get(language)).size(size::LARGE).color(tokens.muted);
-    ui.spacing_mut().item_spacing = vec2(10.0, 10.0);
-    ui.spacing_mut().interact_size.y = 26.0;
-    ui.horizontal(|ui| {
+    ui.spacing_mut().item_spacing = vec2(10.0, 4.0);
+    ui.spacing_mut().interact_size.y = 24.0;
+    ui.style_mut().wrap_mode = Some(egui::TextWrapMode::Extend);
+    ui.horizontal_wrapped(|ui| {
         ui.label(RichText::new("shop").size(size::TITLE));
         ui.label(word(Text("writes to \u{2192}", "쓰기 \u{2192}")));
         ui.label(RichText::new(heading.title).size(size::TITLE).bold());
@@ -93,21 +100,25 @@ fn show_heading(scene: &Scene, heading: Heading, part: Part, ui: &mut Ui) {
         states.push((CellState::Unreplicated, Text("not copied yet", "복제 전")));
     }
     let states: Vec<_> = states.into_iter().map(|(state, text)| (state, text.get(language))).collect();
-    ui.horizontal(|ui| row::legend(scene, &states, size::BODY, ui));
+    ui.horizontal_wrapped(|ui| row::legend(scene, &states, size::BODY, ui));
 }
 
 /// Paints `text` in a box below `framed`, with an arrow to it.
 fn show_text(scene: &Scene, text: &str, framed: Rect, area: Rect, ui: &mut Ui) {
     let tokens = scene.tokens;
-    let width = TEXT_WIDTH.min(area.width());
+    // A small window gets smaller text in a wider box.
+    let is_small = super::is_narrow(ui) || ui.ctx().content_rect().height() < 620.0;
+    let (font, line_height, margin) = if is_small { (size::LARGE, 20.0, 10.0) } else { (size::TITLE, 26.0, 16.0) };
+    let width = if is_small { area.width() } else { TEXT_WIDTH.min(area.width()) };
     let left = (framed.center().x - width / 2.0).min(area.right() - width).max(area.left());
     let top = framed.bottom() + ARROW + 2.0;
     let rect = Rect::from_min_size(pos2(left, top), vec2(width, TEXT_HEIGHT));
-    let mut ui = ui.new_child(UiBuilder::new().max_rect(rect).layout(Layout::top_down(Align::Min)));
-    let frame = egui::Frame::NONE.fill(tokens.selected).corner_radius(10.0).inner_margin(16.0);
-    frame.show(&mut ui, |ui| {
-        ui.set_width(ui.available_width());
-        ui.label(RichText::new(text).size(size::TITLE).line_height(Some(26.0)));
+    let frame = egui::Frame::NONE.fill(tokens.selected).corner_radius(10.0).inner_margin(margin);
+    ui.scope_builder(UiBuilder::new().max_rect(rect).layout(Layout::top_down(Align::Min)), |ui| {
+        frame.show(ui, |ui| {
+            ui.set_width(ui.available_width());
+            ui.label(RichText::new(text).size(font).line_height(Some(line_height)));
+        });
     });
     let x = framed.center().x;
     let arrow = vec![pos2(x, top - ARROW), pos2(x + ARROW, top + 1.0), pos2(x - ARROW, top + 1.0)];

@@ -5,9 +5,11 @@ use trace::Name;
 
 use super::canvas::Canvas;
 use crate::app::command::Command;
-use crate::layout::map::content::{Channel, Status};
+use crate::layout::counts::describe_longest_wait;
+use crate::layout::map::content::Status;
 use crate::layout::map::{Card, MapLayout, Subject};
-use crate::panels::mark;
+use crate::model::service_of;
+use crate::panels::{Scene, mark};
 use crate::run::QuickFault;
 
 /// The pointer hits a line within this many units.
@@ -40,7 +42,14 @@ impl Offer {
 }
 
 /// Adds the shapes as widgets. A later widget covers an earlier one.
-pub(super) fn handle(ui: &Ui, canvas: &Canvas, map: &MapLayout, offer: &Offer, commands: &mut Vec<Command>) {
+pub(super) fn handle(
+    scene: &Scene,
+    ui: &Ui,
+    canvas: &Canvas,
+    map: &MapLayout,
+    offer: &Offer,
+    commands: &mut Vec<Command>,
+) {
     handle_wires(ui, canvas, map, offer, commands);
     for (i, card) in map.cards.iter().enumerate() {
         let response = mark(ui, canvas.rect(card.rect), ("card", i), &card.description);
@@ -52,16 +61,24 @@ pub(super) fn handle(ui: &Ui, canvas: &Canvas, map: &MapLayout, offer: &Offer, c
             });
         }
         node_menu(&response, map, card, offer, commands);
-        response.on_hover_text(&card.description);
+        response.on_hover_ui(|ui| {
+            ui.label(&card.description);
+            let service = match card.subject {
+                Subject::Node(node) => service_of(node),
+                Subject::Service(service) => Some(service),
+                _ => None,
+            };
+            if card.is_waiting
+                && let Some(reason) = service.and_then(|it| describe_longest_wait(scene.instant(), Some(it)))
+            {
+                ui.colored_label(scene.tokens.waiting, reason);
+            }
+        });
     }
     for (i, chip) in map.chips.iter().enumerate() {
         let response = mark(ui, canvas.rect(chip.rect), ("chip", i), &chip.description);
         if response.clicked() {
-            commands.push(match chip.channel {
-                Some(Channel::Partition(partition)) => Command::Partition(partition),
-                Some(Channel::Queue(queue)) => Command::Queue(queue),
-                None => Command::Node(chip.broker),
-            });
+            commands.push(chip.channel.map_or(Command::Node(chip.broker), Command::select));
         }
         if let Some(card) = map.cards.iter().find(|card| card.node() == Some(chip.broker)) {
             node_menu(&response, map, card, offer, commands);

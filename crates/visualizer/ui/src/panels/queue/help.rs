@@ -24,7 +24,7 @@ pub fn key_action(keys: &str, action: &'static str) -> Option<&'static str> {
         "< >" => "previous, next event of the same queue",
         "Ctrl+F" => "find a message by its name, body or id, and see its journey",
         "E" => "node and queue follow each event, or stay",
-        "1  to  6" => "layout Watch, Investigate, Queues, Output, Journey, Messages",
+        "1  to  8" => "layout Watch, Investigate, Queues, Output, Journey, Messages, Health, Events",
         _ => action,
     })
 }

@@ -143,7 +143,7 @@ fn show_details(scene: &Scene, ui: &mut Ui, row: &QueueRow, commands: &mut Vec<C
 
 /// Shows `text`, followed by the node's problem unless `has_problem` says that the text names it.
 fn show_node(scene: &Scene, ui: &mut Ui, node: Name, text: &str, has_problem: bool, commands: &mut Vec<Command>) {
-    let (problem, severity) = condition(&scene.state, node);
+    let (problem, severity) = condition(scene.model, &scene.state, node);
     let is_untold = severity > Severity::Normal && !has_problem;
     let text = if is_untold { format!("{text}, {problem}") } else { text.to_owned() };
     let selected = scene.view.focus.thing == Some(Thing::Node(node));

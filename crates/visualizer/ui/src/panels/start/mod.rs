@@ -129,6 +129,13 @@ fn show_header(gallery: &Gallery, ui: &mut Ui, action: &mut Option<Action>) {
                     *action = Some(clicked);
                 }
             }
+            ui.menu_button("New\u{2026}", |ui| {
+                for system in plan::System::ALL {
+                    if ui.button(format!("A scenario on {}", system.title())).clicked() {
+                        *action = Some(Action::Command(Command::New(*system)));
+                    }
+                }
+            });
         });
     });
     let purpose = "See what happens to your messages when brokers fail. One click simulates a scenario and plays it.";

@@ -34,6 +34,7 @@ const DENSITY_HEIGHT: f32 = 18.0;
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+    show_hidden_nodes(scene, ui, commands);
     let (model, rect) = (scene.model, ui.available_rect_before_wrap());
     let nodes = [cluster_nodes(model, &scene.view.hidden), program_nodes(model, &scene.view.hidden)].concat();
     let longest = nodes.iter().max_by_key(|node| node.as_str().len()).map(|node| messages::lane_name(scene, *node));
@@ -69,6 +70,14 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     });
     paint_foreground(scene, &new_frame(scene, ui, &painter, area, rect.left()), &view, &rows.phases);
     pair.store(ui, extra_height);
+}
+
+fn show_hidden_nodes(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
+    let names = Vec::from_iter(scene.view.hidden.iter().map(|name| name.as_str()));
+    if !names.is_empty() && ui.link(format!("hidden: {}", names.join(", "))).on_hover_text("Show them again").clicked()
+    {
+        commands.push(Command::ShowAll);
+    }
 }
 
 fn new_frame<'a>(scene: &Scene, ui: &'a Ui, painter: &'a egui::Painter, area: Rect, left: f32) -> Frame<'a> {

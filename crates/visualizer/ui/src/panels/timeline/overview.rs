@@ -90,7 +90,7 @@ fn paint(
     }
     if let Some(text) = describe_omitted(&removed, rows.omitted, scene.model.terms().partition) {
         let rect = frame.paint_line(top, ROW_HEIGHTS[0], &text, scene.tokens.muted);
-        frame.describe(rect, "omitted", &text).on_hover_text("Select one on the map, or switch to Investigate.");
+        frame.describe(rect, "omitted", &text).on_hover_text("Select one on the map, or switch to the layout Events.");
     }
     paint_foreground(scene, &frame, &view, &rows.phases);
     pair.store(ui, 0.0);

@@ -8,7 +8,7 @@ use self::row::RowStyle;
 use crate::app::command::Command;
 use crate::app::fonts;
 use crate::layout::Thing;
-use crate::layout::topics::{Heading, Instant, Line, Phrase};
+use crate::layout::topics::{Heading, Line, Phrase};
 use crate::model::text_of;
 use crate::panels::{Scene, queue, record};
 use crate::typography::{Bold, size};
@@ -18,11 +18,7 @@ pub(super) const LINE_HEIGHT: f32 = 48.0;
 
 /// Paints the panel.
 pub(crate) fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
-    let (model, view) = (scene.model, scene.view);
-    let (at, contents) = (
-        Instant { model, state: &scene.state, event: view.focus.event, time: view.now(model) },
-        &model.layouts().contents,
-    );
+    let (model, at, contents) = (scene.model, scene.instant(), &scene.model.layouts().contents);
     show_selection(scene, ui, commands);
     egui::Panel::bottom(ui.scope_id().with("legend")).frame(egui::Frame::NONE).show_separator_line(false).show(
         ui,

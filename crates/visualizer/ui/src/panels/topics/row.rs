@@ -20,6 +20,8 @@ const READER_WIDTH: f32 = 196.0;
 #[derive(Clone, Copy)]
 pub(crate) struct RowStyle {
     pub zoom: f32,
+    /// Whether the cells are below the name and the progress, in a row of twice the height.
+    pub is_stacked: bool,
     /// In a lesson, the last part that has been explained. The later parts are hidden, and records cannot be clicked.
     pub lesson: Option<Part>,
 }
@@ -32,11 +34,12 @@ pub(crate) struct Columns {
 }
 
 impl RowStyle {
-    pub const PANEL: RowStyle = RowStyle { zoom: 1.0, lesson: None };
+    pub const PANEL: RowStyle = RowStyle { zoom: 1.0, is_stacked: false, lesson: None };
 
     /// The number of cells in a row of this width.
     pub fn room(self, width: f32) -> usize {
-        ((width / self.zoom - NAME_WIDTH - READER_WIDTH - 8.0) / CELL_WIDTH) as usize
+        let beside = if self.is_stacked { 0.0 } else { NAME_WIDTH + READER_WIDTH + 8.0 };
+        ((width / self.zoom - beside) / CELL_WIDTH) as usize
     }
 
     fn shows(self, part: Part) -> bool {
@@ -60,9 +63,11 @@ impl RowStyle {
 pub(crate) fn paint(scene: &Scene, row: &Row, style: RowStyle, ui: &Ui, commands: &mut Vec<Command>) -> Columns {
     let (tokens, painter, zoom) = (scene.tokens, ui.painter(), style.zoom);
     let rect = ui.max_rect().shrink2(vec2(0.0, 4.0 * zoom));
-    let name = rect.with_max_x(rect.left() + (NAME_WIDTH - 6.0) * zoom);
-    let reader = rect.with_min_x(rect.right() - READER_WIDTH * zoom);
-    let cells = rect.with_min_x(rect.left() + NAME_WIDTH * zoom).with_max_x(reader.left() - 8.0 * zoom);
+    let (upper, lower) = if style.is_stacked { rect.split_top_bottom_at_fraction(0.5) } else { (rect, rect) };
+    let name = upper.with_max_x(rect.left() + (NAME_WIDTH - 6.0) * zoom);
+    let reader = upper.with_min_x(rect.right() - READER_WIDTH * zoom);
+    let between = rect.with_min_x(rect.left() + NAME_WIDTH * zoom).with_max_x(reader.left() - 8.0 * zoom);
+    let cells = if style.is_stacked { lower } else { between };
     let write = |part: Part, area: Rect, line: f32, text: &str, colour| {
         if !style.shows(part) {
             return;
@@ -94,7 +99,7 @@ pub(crate) fn paint(scene: &Scene, row: &Row, style: RowStyle, ui: &Ui, commands
     if let Some(cursor) = row.cursor
         && style.shows(Part::Progress)
     {
-        painter.vline(left_of(cursor), rect.y_range().expand(2.0), Stroke::new(2.5 * zoom, tokens.cursor));
+        painter.vline(left_of(cursor), cells.y_range().expand(2.0), Stroke::new(2.5 * zoom, tokens.cursor));
     }
     Columns { name, cells, reader }
 }
@@ -124,6 +129,13 @@ fn paint_cell(
     };
     let (number, key, state, target) = match cell {
         Cell::Record { number, key, state, target } => (number, key, style.simplify(*state), *target),
+        Cell::Lost(count) => {
+            let (fill, colour) = tokens.bar(tokens.violation);
+            painter.rect_filled(area, 3.0 * style.zoom, fill);
+            mark(ui, area, "lost", &format!("{row}: {} lost", grouped(*count)));
+            write(-7.0, &grouped(*count), size::BODY, colour);
+            return write(8.0, "lost", size::SMALL, colour);
+        }
         Cell::Omitted(count) => {
             write(-7.0, &grouped(*count), size::SMALL, tokens.muted);
             return write(8.0, "more", size::SMALL, tokens.muted);

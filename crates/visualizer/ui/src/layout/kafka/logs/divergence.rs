@@ -7,6 +7,7 @@ use trace::Partition;
 
 use super::MAX_RUNS;
 use crate::model::Model;
+use crate::model::kafka::losses::has_record;
 
 /// An acknowledged record that is missing from the leader's log.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -96,9 +97,6 @@ pub(super) fn lost_cells(
     (first, last): (i64, i64),
 ) -> Vec<LostCell> {
     let Some(leader) = partition.leading_replica() else { return Vec::new() };
-    let has_record = |replica: &ReplicaState, offset: i64, epoch: i32| {
-        replica.batch_at(offset).is_some_and(|batch| batch.leader_epoch == epoch)
-    };
     let mut found = Vec::new();
     let mut next = first.max(leader.log_start);
     while let Some((offset, _, _)) = model.records().range(topic_partition, next, last).next() {

@@ -124,8 +124,8 @@ pub struct ReplicaRow {
 
 impl ReplicaRow {
     /// Describes the replica's role and its problems, such as `leader, cut off`, with the severity of the worst.
-    pub(crate) fn role(&self, state: &ClusterState) -> (String, Severity) {
-        let node = Some(condition(state, self.node)).filter(|(_, severity)| *severity > Severity::Normal);
+    pub(crate) fn role(&self, model: &Model, state: &ClusterState) -> (String, Severity) {
+        let node = Some(condition(model, state, self.node)).filter(|(_, severity)| *severity > Severity::Normal);
         let standing = match self.standing {
             Standing::Offline if node.is_some() => None,
             Standing::InSync | Standing::OutOfSync if self.believes_leader => Some(("also leads", Severity::Error)),
@@ -238,6 +238,9 @@ fn consumers(model: &Model, state: &ClusterState, view: &LogView) -> Vec<Consume
         let is_reading = client_state.membership.group.is_none()
             || (is_up && client_state.membership.owned.contains(&view.partition));
         if (client_partition.polled == 0 && client_partition.position.is_none()) || !is_reading {
+            continue;
+        }
+        if trace::NodeName::of(*client).is_runner() {
             continue;
         }
         let flag = ConsumerFlag {

@@ -60,7 +60,7 @@ impl ChipPlan {
                 key => summary_chip(context, broker, key, &roles, self.0.len() > 1),
             });
         }
-        Broker { node, chips, leads }
+        Broker { node, zone: context.model.zone_of(broker), chips, leads }
     }
 }
 

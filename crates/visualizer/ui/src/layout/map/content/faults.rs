@@ -46,7 +46,6 @@ impl Effect {
 
 /// An active fault with its nodes.
 pub(crate) struct ActiveFault {
-    pub id: Name,
     pub kind: Name,
     /// The nodes that the fault is aimed at.
     pub targets: Vec<Name>,
@@ -93,7 +92,7 @@ impl Faults {
                     faults.add_links(&peers, &targets, effect);
                 }
             }
-            faults.active.push(ActiveFault { id: *id, kind: fault.kind, targets, peers, effect });
+            faults.active.push(ActiveFault { kind: fault.kind, targets, peers, effect });
         }
         let is_isolated = |node: &Name| {
             let is_blocked = |link| faults.links.get(&link) == Some(&Effect::Blocked);

@@ -116,11 +116,53 @@ impl Builder<'_> {
     fn broker_of(&self, channel: Channel, route: &Route, is_stalled: bool) -> Option<Name> {
         let (index, context) = (self.context.query.event, self.context);
         let leader = context.last_leader(channel, index);
+        // The client of a queue stays connected to its broker, whichever leads.
+        if let (Channel::Queue(_), Some(via)) = (channel, route.via.at(index)) {
+            return Some(via.broker);
+        }
         let via = route.via.at(index).filter(|via| {
             let is_busy = || context.status(via.broker) == Status::Up && route.passed.rate(context.query.time) > 0.0;
             via.leader == leader || is_stalled || is_busy()
         });
         via.map(|via| via.broker).or(leader)
+    }
+
+    /// Adds the flow between a client and its broker, and the one to the leader of a queue if that broker forwards.
+    /// Returns the rate.
+    fn add_client_flow(
+        &mut self,
+        (client, broker): (Name, Name),
+        (channel, route): (Channel, &Route),
+        kind: FlowKind,
+        is_stalled: bool,
+    ) -> f32 {
+        let leader = self.forwarding_target(broker, channel);
+        let Some(stored) = self.chip(leader.unwrap_or(broker), channel) else { return 0.0 };
+        let entry = if leader.is_some() { self.own_chip(broker, channel).unwrap_or(End::Node(broker)) } else { stored };
+        let rate = self.rate(route, [client, broker], is_stalled);
+        for (near, far) in [(End::Node(client), entry), (entry, stored)] {
+            if near != far {
+                self.add(if kind == FlowKind::Consume { (far, near) } else { (near, far) }, kind, rate, is_stalled);
+            }
+        }
+        rate
+    }
+
+    /// The leader of a queue that `broker` does not serve itself.
+    fn forwarding_target(&self, broker: Name, channel: Channel) -> Option<Name> {
+        let (context, Channel::Queue(name)) = (self.context, channel) else { return None };
+        let serves = context.state.queueing.queues.get(&name)?.serving.contains(&broker);
+        // ActiveMQ's brokers share a store, and forward nothing.
+        if serves || !context.model.layouts().replicates {
+            return None;
+        }
+        context.last_leader(channel, context.query.event).filter(|leader| *leader != broker)
+    }
+
+    /// The chip of a channel on a broker that has a replica of it.
+    fn own_chip(&self, broker: Name, channel: Channel) -> Option<End> {
+        let is_holder = self.context.model.traffic().channels.get(&channel)?.holders.contains(&broker);
+        if is_holder { self.chip(broker, channel) } else { None }
     }
 
     /// The chip of a channel that exists.
@@ -176,12 +218,15 @@ impl Builder<'_> {
 
     fn add_writes(&mut self) {
         for (&(client, channel), route) in &self.context.model.traffic().writes {
+            if !self.is_open(client, route) {
+                continue;
+            }
             let is_stalled = self.is_waiting(client, channel);
-            let broker = self.is_open(client, route).then(|| self.broker_of(channel, route, is_stalled)).flatten();
-            let Some((broker, chip)) = broker.and_then(|it| Some((it, self.chip(it, channel)?))) else { continue };
-            let rate = self.rate(route, [client, broker], is_stalled);
+            let connected = self.context.model.traffic().publisher_brokers.get(&client);
+            let connected = connected.and_then(|brokers| brokers.at(self.context.query.event));
+            let Some(broker) = connected.or_else(|| self.broker_of(channel, route, is_stalled)) else { continue };
+            let rate = self.add_client_flow((client, broker), (channel, route), FlowKind::Produce, is_stalled);
             self.load(client).sent_rate += rate;
-            self.add((End::Node(client), chip), FlowKind::Produce, rate, is_stalled);
         }
     }
 
@@ -275,13 +320,11 @@ impl Builder<'_> {
             let load = self.load(client);
             load.backlog += backlog;
             load.waits.extend(since.map(|since| (channel, since)));
-            let broker = self.broker_of(channel, route, since.is_some());
-            let Some((broker, chip)) = broker.and_then(|it| Some((it, self.chip(it, channel)?))) else { continue };
-            let rate = self.rate(route, [client, broker], since.is_some());
+            let Some(broker) = self.broker_of(channel, route, since.is_some()) else { continue };
             let is_stalled = since.is_some() || (backlog > 0 && !self.is_connected(client, broker));
-            if is_open || rate > 0.0 {
+            if is_open || self.rate(route, [client, broker], is_stalled) > 0.0 {
+                let rate = self.add_client_flow((client, broker), (channel, route), FlowKind::Consume, is_stalled);
                 self.load(client).read_rate += rate;
-                self.add((chip, End::Node(client)), FlowKind::Consume, rate, is_stalled);
             }
         }
     }

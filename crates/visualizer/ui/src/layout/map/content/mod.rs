@@ -19,9 +19,8 @@ use trace::Name;
 use crate::layout::MemberState;
 use crate::model::Model;
 use chips::ChipPlan;
-pub(crate) use faults::{Effect, Faults};
-use nodes::Roster;
-pub(crate) use nodes::describe_node;
+use faults::{Effect, Faults};
+use nodes::{Roster, describe_node};
 pub(crate) use parts::{PartKind, Parts, parts};
 pub use types::*;
 

@@ -6,6 +6,7 @@ use trace::{Name, NodeName, Phase, StopReason, broker_id};
 
 use super::faults::ActiveFault;
 use super::{Effect, Faults, Node, PartKind, Parts, Status, counted};
+use crate::model::wording::node::has_ended;
 use crate::model::{Model, NodeRole, ProgramRole, service_of};
 
 /// The nodes of each column, which do not depend on the instant.
@@ -42,12 +43,9 @@ impl Roster {
         let (mut producers, mut consumers): (Vec<Name>, Vec<Name>) = clients.into_iter().partition(is_producer);
         producers.sort_by_key(|name| parts.get(name) != Some(&PartKind::Caller));
         consumers.sort_by_key(|name| parts.contains_key(name));
-        Roster {
-            metadata: with_role(&[NodeRole::ZooKeeper, NodeRole::Store]),
-            producers,
-            brokers: with_role(&[NodeRole::Broker]),
-            consumers,
-        }
+        let mut brokers = with_role(&[NodeRole::Broker]);
+        brokers.sort_by_key(|broker| model.zone_of(*broker));
+        Roster { metadata: with_role(&[NodeRole::ZooKeeper, NodeRole::Store]), producers, brokers, consumers }
     }
 
     pub fn all(&self) -> Vec<Name> {
@@ -56,7 +54,7 @@ impl Roster {
 }
 
 /// Describes a node at `time` (ns).
-pub(crate) fn describe_node(model: &Model, state: &ClusterState, time: u64, faults: &Faults, name: Name) -> Node {
+pub(super) fn describe_node(model: &Model, state: &ClusterState, time: u64, faults: &Faults, name: Name) -> Node {
     let own_faults = || faults.active.iter().filter(|fault| fault.targets.contains(&name));
     let elapsed = |process: &NodeState| {
         let since = model.index_of(process.event).map_or(time, |index| model.at(index));
@@ -104,6 +102,7 @@ fn describe_stop<'a>(
 ) -> Option<&'static str> {
     let has_type = |fault: &ActiveFault, types: &[FaultType]| types.iter().any(|it| it.name() == fault.kind.as_str());
     match process.stopped? {
+        _ if has_ended(model, state, name) => None,
         StopReason::Crash | StopReason::Panic => Some("crashed"),
         StopReason::PowerLoss => Some("lost power"),
         StopReason::Exit => match faults.find(|it| it.effect.is_none()) {

@@ -26,7 +26,7 @@ pub struct MapContent {
     pub producers: Vec<Client>,
     /// RabbitMQ's exchanges and ActiveMQ's topics, which stand between producers and brokers.
     pub exchanges: Vec<Exchange>,
-    /// The brokers, by id.
+    /// The brokers, by zone and id.
     pub brokers: Vec<Broker>,
     /// Clients that read, including processors, followed by servers and stubs.
     pub consumers: Vec<Client>,
@@ -83,6 +83,8 @@ impl Node {
 pub struct Broker {
     /// The process.
     pub node: Node,
+    /// The zone, if the broker has one. The brokers of a zone are adjacent.
+    pub zone: Option<Name>,
     /// At most [`MapQuery::max_chips`], the same ones in the same order at every instant.
     pub chips: Vec<Chip>,
     /// The number of partitions or queues that the broker leads, over all its chips.

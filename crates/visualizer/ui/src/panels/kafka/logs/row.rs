@@ -36,7 +36,7 @@ fn paint_header(frame: &Frame, row: &ReplicaRow, top: f32, commands: &mut Vec<Co
     } else {
         painter.rect_filled(Rect::from_center_size(sign, Vec2::splat(7.0)), 1.0, colour);
     }
-    let (role, severity) = row.role(&frame.scene.state);
+    let (role, severity) = row.role(frame.scene.model, &frame.scene.state);
     let role_colour = match severity {
         Severity::Normal if row.standing == Standing::Leader => tokens.text,
         Severity::Normal => tokens.muted,
