@@ -1,8 +1,8 @@
 //! Tests of the layouts, on small synthetic traces and the bundled trace.
 
 use super::*;
-use crate::model::tests::{TraceBuilder, frame};
-use crate::model::{Fate, Model, Query, Severity};
+use crate::model::tests::TraceBuilder;
+use crate::model::{Model, Query, Severity};
 use trace::{EventKind, Name};
 
 #[test]

@@ -77,7 +77,7 @@ fn forms_build_a_cluster_that_loses_records_and_its_fix_is_saved_as_a_test_that_
     click(&mut harness, &["Save, and store its snapshot"]);
     wait_for_label(&mut harness, "is saved, with the snapshot");
     let text = std::fs::read_to_string(&file).unwrap();
-    assert!(text.contains("kind = \"isolate\"") && !text.contains("acks = 1"), "{text}");
+    assert!(text.contains("kind = \"isolate\"") && text.contains("acks = \"all\""), "{text}");
     let tested =
         std::process::Command::new(real_program()).arg("test").arg(&file).current_dir(&folder).output().unwrap();
     assert!(tested.status.success(), "{}", String::from_utf8_lossy(&tested.stdout));

@@ -186,7 +186,7 @@ fn respace(document: &mut DocumentMut, parts: &[Part]) {
     }
     for depth in 1..=parts.len() {
         let Some(table) = item_at(document, &parts[..depth]).and_then(Item::as_inline_table_mut) else { continue };
-        if !table.is_dotted() && !table.to_string().trim().contains('\n') {
+        if !table.is_dotted() && !Value::from(table.clone()).decorated("", "").to_string().contains('\n') {
             clear(table);
         }
     }
