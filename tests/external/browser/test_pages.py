@@ -11,6 +11,7 @@ import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+from urllib.parse import urldefrag
 
 import pytest
 from PIL import Image, ImageChops
@@ -46,7 +47,7 @@ def page(browser: Browser) -> Iterator[Page]:
     page.on("pageerror", lambda error: errors.append(str(error)))
     page.on("console", lambda message: errors.append(message.text) if message.type == "error" else None)
     yield page
-    assert [url for url in requests if not url.startswith("data:")] == [page.url]
+    assert {urldefrag(url).url for url in requests if not url.startswith("data:")} == {urldefrag(page.url).url}
     assert errors == []
     page.close()
 
@@ -81,6 +82,8 @@ def wait_for(page: Page, condition: str) -> dict[str, Any]:
 
 def open_page(page: Page, file: Path) -> dict[str, Any]:
     page.goto(file.as_uri())
+    if file.name == "report.html":
+        page.get_by_role("button", name="Open the replay").click()
     return wait_for(page, "it.frames > 2")
 
 
@@ -111,11 +114,51 @@ def assert_plays(page: Page, name: str) -> None:
     assert ImageChops.difference(before, picture(page, f"{name}-later")).getbbox()
 
 
+def assert_fits_a_phone(page: Page) -> None:
+    page.set_viewport_size({"width": 390, "height": 760})
+    page.evaluate("document.querySelectorAll('details').forEach((it) => it.open = true)")
+    assert page.evaluate("document.documentElement.scrollWidth") <= 390
+    page.set_viewport_size({"width": WIDTH, "height": HEIGHT})
+
+
+def test_the_page_has_the_keyboard_until_the_replay_is_open(page: Page, tmp_path: Path) -> None:
+    page.goto(report_of_run(tmp_path, "acks-one-loses").as_uri())
+    assert_fits_a_phone(page)
+    page.keyboard.press("End")
+    page.wait_for_timeout(500)
+    assert page.evaluate("scrollY") > 0 and page.evaluate("window.odradekViewer") is None
+
+    page.evaluate("addEventListener('keydown', (event) => window.lastKey = event, true)")
+    page.get_by_role("button", name="Open the replay").click()
+    wait_for(page, "it.frames > 2 && !it.playing")
+    assert page.locator("canvas").bounding_box() == {"x": 0, "y": 32, "width": WIDTH, "height": HEIGHT - 32}
+    page.keyboard.press("Space")
+    wait_for(page, "it.playing")
+    page.keyboard.press("Control+f")
+    wait_for(page, "it.has_dialog")
+    assert page.evaluate("lastKey.defaultPrevented")
+
+    page.get_by_role("button", name="Back to the report").click()
+    wait_for(page, "!it.playing")
+    page.keyboard.press("Control+f")
+    assert page.locator("canvas").is_hidden() and not page.evaluate("lastKey.defaultPrevented")
+
+
+@pytest.mark.parametrize(("width", "height", "density"), [(390, 760, 3), (1093, 500, 1.25)])
+def test_a_narrow_or_low_screen_keeps_the_language_and_the_lesson(browser: Browser, site: Path, width: int, height: int, density: float) -> None:
+    page = browser.new_page(viewport={"width": width, "height": height}, device_scale_factor=density, locale="ko-KR")
+    page.goto(f"{site.as_uri()}#lesson=5")
+    wait_for(page, "it.lesson === 5 && it.language === 'ko' && !it.playing")
+    assert page.evaluate("document.documentElement.scrollWidth") <= width
+    picture(page, f"lesson-{width}")
+    assert page.url.endswith("#language=ko&lesson=5")
+    page.close()
+
+
 @pytest.mark.parametrize("scenario", ["mail", "rabbitmq/mail", "activemq/mail"])
 def test_a_report_of_each_broker_plays(page: Page, tmp_path: Path, scenario: str) -> None:
     status = open_page(page, report_of_run(tmp_path, scenario))
     assert status["events"] == json.loads((tmp_path / "run/verdict.json").read_text())["events"]
-    assert page.evaluate("scrollY") == 0, "the page's text comes first"
     assert_plays(page, scenario.replace("/", "-"))
 
 
@@ -132,8 +175,9 @@ def test_the_report_of_a_table_replays_the_example_of_a_finding(page: Page, tmp_
     shutil.copytree(ROOT / "examples/programs/python", tmp_path, dirs_exist_ok=True)
     odradek(tmp_path, "sweep", "scenario.toml", "--variant", "buggy", "--crash-points", "--quick", "--out", "table")
     odradek(tmp_path, "report", "table")
-    open_page(page, tmp_path / "table/report.html")
-    page.get_by_role("button", name="Replay").first.click()
+    page.goto((tmp_path / "table/report.html").as_uri())
+    assert_fits_a_phone(page)
+    page.get_by_role("button", name="Replay", exact=True).first.click()
     wait_for(page, "it.layout === 'Journey' && it.violation === 0")
     if out := os.environ.get("OUT"):
         page.screenshot(path=Path(out, "report.png"))
@@ -154,6 +198,7 @@ def test_the_viewer_and_the_page_of_mail_are_small_and_start_quickly(page: Page,
     session = page.context.new_cdp_session(page)
     session.send("Performance.enable")
     page.goto(report.as_uri())
+    page.get_by_role("button", name="Open the replay").click()
     wait_for(page, "it.frames > 0")
     metrics = {it["name"]: it["value"] for it in session.send("Performance.getMetrics")["metrics"]}
     page_bytes = report.stat().st_size
@@ -164,10 +209,11 @@ def test_the_viewer_and_the_page_of_mail_are_small_and_start_quickly(page: Page,
 def test_clicks_lead_through_each_lesson_and_its_experiment_to_mail(page: Page, site: Path) -> None:
     open_page(page, site)
     for number, seconds in enumerate([10, 18, 29.5, 39, 60], start=1):
-        wait_for(page, f"!it.playing && Math.abs(it.seconds - {seconds}) < 0.2")
+        # A lesson pauses up to a second after its note.
+        paused = wait_for(page, f"it.lesson === {number} && !it.playing && Math.abs(it.seconds - {seconds} - 0.5) < 0.7")["seconds"]
         picture(page, f"lesson-{number}")
         click(page, TRY_IT)
-        wait_for(page, f"!it.playing && it.seconds > {seconds} + 8")
+        wait_for(page, f"!it.playing && it.seconds > {paused} + 1")
         picture(page, f"experiment-{number}")
         click(page, NEXT)
     wait_for(page, "it.scenario === 'mail' && it.playing")

@@ -15,6 +15,8 @@ struct State {
     context: Option<egui::Context>,
     /// The number of frames that have shown a trace.
     frames: u32,
+    /// The index of the lesson to begin once the trace is loaded.
+    pending_lesson: Option<usize>,
 }
 
 /// The app, shared by the page's script and eframe.
@@ -24,12 +26,12 @@ pub struct Viewer(Rc<RefCell<State>>);
 
 #[wasm_bindgen]
 impl Viewer {
-    /// With `autoplay`, a run without a failure plays as soon as it is open.
+    /// With `autoplay`, a run without a failure plays as soon as it is open. `language` is that of notes and lessons.
     #[wasm_bindgen(constructor)]
-    pub fn new(is_dark: bool, reduced_motion: bool, autoplay: bool) -> Viewer {
+    pub fn new(is_dark: bool, reduced_motion: bool, autoplay: bool, language: String) -> Viewer {
         let theme = if is_dark { Theme::Dark } else { Theme::Light };
-        let app = App::for_recordings(Settings { theme, reduced_motion, ..Settings::default() }, autoplay);
-        Viewer(Rc::new(RefCell::new(State { app, context: None, frames: 0 })))
+        let app = App::for_recordings(Settings { theme, reduced_motion, language, ..Settings::default() }, autoplay);
+        Viewer(Rc::new(RefCell::new(State { app, context: None, frames: 0, pending_lesson: None })))
     }
 
     /// Stores a trace under a name, with the text of its `verdict.json`.
@@ -37,10 +39,19 @@ impl Viewer {
         self.0.borrow_mut().app.add_recording(name, trace, verdict);
     }
 
-    /// Begins to load the trace with this name.
-    pub fn open(&self, name: &str) {
+    /// Pauses the playback.
+    pub fn pause(&self) {
+        let app = &mut self.0.borrow_mut().app;
+        if app.view().is_some_and(|view| view.playing) {
+            app.run(Command::Play);
+        }
+    }
+
+    /// Begins to load the trace with this name, and then the lesson with this index.
+    pub fn open(&self, name: &str, lesson: Option<usize>) {
         let state = &mut *self.0.borrow_mut();
         state.app.run(Command::Open(name.into()));
+        state.pending_lesson = lesson;
         if let Some(context) = &state.context {
             context.request_repaint();
         }
@@ -60,7 +71,7 @@ impl Viewer {
         eframe::WebRunner::new().start(canvas, eframe::WebOptions::default(), create).await
     }
 
-    /// Describes the open trace and the view as JSON, for tests.
+    /// Describes the open trace and the view as JSON, for the page's address and for tests.
     pub fn status(&self) -> String {
         let state = self.0.borrow();
         let model = state.app.model();
@@ -73,6 +84,9 @@ impl Viewer {
             "playing": view.map(|view| view.playing),
             "layout": view.map(|view| view.preset.name()),
             "violation": view.and_then(|view| view.focus.violation),
+            "language": view.map(|view| &view.language),
+            "lesson": state.app.lesson().map(|index| index + 1),
+            "has_dialog": view.map(|view| view.overlays.dialogs.any()),
             "message": state.app.message(),
         });
         status.to_string()
@@ -83,6 +97,10 @@ impl eframe::App for Viewer {
     fn ui(&mut self, ui: &mut egui::Ui, _: &mut eframe::Frame) {
         let state = &mut *self.0.borrow_mut();
         state.app.ui(ui);
-        state.frames += u32::from(state.app.model().is_some());
+        let is_loaded = state.app.model().is_some();
+        state.frames += u32::from(is_loaded);
+        if let Some(lesson) = state.pending_lesson.take_if(|_| is_loaded) {
+            state.app.run(Command::Lesson(Some(lesson)));
+        }
     }
 }

@@ -31,7 +31,7 @@ pub fn render(lanes: &Lanes) -> Html {
             }
             @for (row, lane) in lanes.lanes.iter().enumerate() {
                 @let y = row_top(row);
-                text.name x=(LABEL_WIDTH - 8.0) y=(y + 11.0) { (truncate_str(&lane.name, 24, "…")) }
+                text.name x=(LABEL_WIDTH - 8.0) y=(y + 11.0) { (shorten_name(&lane.name)) }
                 @if let Some(chart) = &lane.chart {
                     (chart.render(LABEL_WIDTH, y, WIDTH))
                 } @else {
@@ -70,6 +70,16 @@ fn bar(segment: &Segment, left: f64, right: f64, y: f64) -> Html {
         } @else if max_chars >= 3 && (chars <= max_chars || max_chars >= 8) {
             text.on x=(rounded(left + 3.0)) y=(y + 10.5) { (shorten(&segment.bar, max_chars)) }
         }
+    }
+}
+
+/// Fits a lane's name. The end stays, because it has the partition.
+fn shorten_name(name: &str) -> String {
+    const KEPT_END: usize = 11;
+    const MAX_CHARS: usize = 24;
+    match name.char_indices().nth_back(KEPT_END - 1).filter(|_| name.chars().count() > MAX_CHARS) {
+        Some((end, _)) => format!("{}{}", truncate_str(&name[..end], MAX_CHARS - KEPT_END, "…"), &name[end..]),
+        None => name.to_owned(),
     }
 }
 
