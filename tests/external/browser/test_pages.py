@@ -20,6 +20,7 @@ from playwright.sync_api import Browser, Page, sync_playwright
 ROOT = Path(__file__).resolve().parents[3]
 ODRADEK = os.environ["ODRADEK"]
 VIEWER = Path(os.environ["ODRADEK_VIEWER"])
+FLAGS = ["--disable-background-networking", "--disable-component-update", "--enable-unsafe-swiftshader"]
 WIDTH = 1440
 HEIGHT = 900
 # Positions in the canvas, from its top left corner.
@@ -32,8 +33,7 @@ TRY_IT = (-260, -25)
 @pytest.fixture(scope="session")
 def browser() -> Iterator[Browser]:
     with sync_playwright() as playwright:
-        flags = ["--disable-background-networking", "--disable-component-update", "--enable-unsafe-swiftshader"]
-        yield playwright.chromium.launch(executable_path=shutil.which("chromium"), args=flags)
+        yield playwright.chromium.launch(executable_path=shutil.which("chromium"), args=FLAGS)
 
 
 @pytest.fixture
@@ -146,13 +146,17 @@ def test_the_page_has_the_keyboard_until_the_replay_is_open(page: Page, tmp_path
 
 @pytest.mark.parametrize(("width", "height", "density"), [(390, 760, 3), (1093, 500, 1.25)])
 def test_a_narrow_or_low_screen_keeps_the_language_and_the_lesson(browser: Browser, site: Path, width: int, height: int, density: float) -> None:
-    page = browser.new_page(viewport={"width": width, "height": height}, device_scale_factor=density, locale="ko-KR")
+    # With an emulated density alone, Chromium tells the canvas a wrong number of pixels.
+    flags = [*FLAGS, f"--force-device-scale-factor={density}"]
+    dense = browser.browser_type.launch(executable_path=shutil.which("chromium"), args=flags)
+    page = dense.new_page(viewport={"width": width, "height": height}, device_scale_factor=density, locale="ko-KR")
     page.goto(f"{site.as_uri()}#lesson=5")
     wait_for(page, "it.lesson === 5 && it.language === 'ko' && !it.playing")
     assert page.evaluate("document.documentElement.scrollWidth") <= width
+    assert abs(page.evaluate("document.querySelector('canvas').width") - width * density) < 2
     picture(page, f"lesson-{width}")
     assert page.url.endswith("#language=ko&lesson=5")
-    page.close()
+    dense.close()
 
 
 @pytest.mark.parametrize("scenario", ["mail", "rabbitmq/mail", "activemq/mail"])
