@@ -30,19 +30,23 @@ investigate() { draw "$@" --layout investigate --size 1500x860; }
 
 run mail
 draw mail-failover.gif --from 9s --to 23s --seconds 14 --size 1100x680
-# The fork that a right-click on broker-1 starts.
-{ cat "$runs/run/plan.toml" && printf '[[fault]]\nid = "fork-1"\nat = "12s"\nkind = "crash"\nnode = "broker-1"\ndown = "25s"\n'; } >"$runs/fork.toml"
+run broker-outage-is-invisible
+# The fork that a right-click on broker-3 starts.
+{ cat "$runs/run/plan.toml" && printf '[[fault]]\nid = "fork-1"\nat = "15s"\nkind = "crash"\nnode = "broker-3"\ndown = "25s"\n'; } >"$runs/fork.toml"
 "$programs/odradek" run "$runs/fork.toml" --out "$runs/fork" >/dev/null || [ $? = 1 ]
-draw beside.png --beside "$runs/fork" --at 26s --size 1500x860
+draw beside.png --beside "$runs/fork" --at 30s --size 1500x860
+run crates/visualizer/ui/tests/data/large.toml
+draw health.png --at 28s --layout health --size 1440x900
 run multicast --variant rabbitmq
 draw watch-rabbitmq.png --at 20s --theme light --size 1280x800
 run split-brain
-investigate split-brain.png --at 40s --focus orders/0
+draw split-brain.png --at 40s --focus orders/0 --layout events --size 1500x860
 run acks-one-loses
 investigate investigate.png --at violation:1 --focus orders/0 --theme light
 investigate record.png --at violation:1 --focus orders/0:283
+cp crates/visualizer/ui/tests/snapshots/editor-dark.png docs/pictures/editor.png
 run rebalance-storm --variant eager
-investigate rebalance-storm.png --at 45s --focus email/0 --theme light
+draw rebalance-storm.png --at 45s --focus email/0 --theme light --layout events --size 1500x860
 draw topics.png --at 40s --layout topics --size 1440x860
 run rabbitmq/mail
 investigate queues.png --at 30s --focus shop-0:200
