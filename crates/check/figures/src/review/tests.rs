@@ -60,3 +60,37 @@ fn the_same_change_of_many_topics_is_one_row_and_follows_the_harm() {
     assert_eq!(labels(&review), expected);
     assert_eq!(review.rows[1].note.as_deref(), Some("for a.b and 2 more"));
 }
+
+#[test]
+fn a_new_gap_word_or_sender_is_a_weaker_test() {
+    let text = r#"
+        schema   = 1
+        name     = "billing"
+        intent   = "Each order gets an invoice."
+        topic    = [{ name = "orders" }, { name = "invoices" }]
+        producer = [{ name = "shop", topic = "orders", rate = "1/s" }]
+        service  = [{ name = "billing", command = ["billing"] }]
+        [expect]
+        flows     = [{ from = "orders", to = "invoices" }]
+        reference = { except_words = ["attempt"] }
+        unreached = []
+    "#;
+    let parse = |set: &[&str]| {
+        let options = Options { set: set.iter().map(ToString::to_string).collect(), ..Options::default() };
+        let scenario = Scenario::parse("billing.toml", text, &options).unwrap();
+        (scenario.resolve(1, None).unwrap(), scenario)
+    };
+    let weaker = |base: &[&str], new: &[&str]| {
+        let (base, new) = (parse(base), parse(new));
+        Vec::from_iter(weaker_tests(&base.1, &new.1, [&base.0, &new.0], true).into_iter().map(|row| row.name))
+    };
+    for (change, name) in [
+        (r#"expect.unreached=["topic refunds"]"#, "topic refunds"),
+        (r#"expect.reference.except_words=["attempt","total"]"#, "names with the word total"),
+        (r#"expect.flows=[{from="orders",to="invoices",sent_by=["shop"]}]"#, "inputs not sent by shop"),
+    ] {
+        let rows = weaker(&[], &[change]);
+        assert!(rows.len() == 1 && rows[0].ends_with(name), "{rows:?}");
+        assert_eq!(weaker(&[change], &[]), [""; 0]);
+    }
+}

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::mem::discriminant;
 
-use plan::{Fault, Plan};
+use plan::{Fault, Plan, Reference};
 use scenario::Scenario;
 
 use super::Row;
@@ -39,6 +39,8 @@ pub fn weaker_tests(base: &Scenario, new: &Scenario, plans: [&Plan; 2], is_table
         new_exceptions(plans)
             .map(|name| Row::weaker(format!("reference: {name}"), ["compared", "left out"], WITHOUT_CHECK)),
     );
+    rows.extend(new_gaps(plans).map(|name| Row::weaker(name, ["must be reached", "unreached"], WITHOUT_CHECK)));
+    rows.extend(narrower_flows(plans).map(|name| Row::weaker(name, ["judged", "left out"], WITHOUT_CHECK)));
     rows
 }
 
@@ -72,13 +74,38 @@ fn checks(plan: &Plan, other: &Plan) -> BTreeSet<String> {
         ("reference", plan.expect.reference.is_some()),
         ("odd_inputs", plan.expect.odd_inputs),
         ("max_growth", plan.expect.max_growth.is_some()),
+        ("unreached", plan.expect.unreached.is_some()),
     ];
     checks.extend(switches.into_iter().filter(|(_, is_on)| *is_on).map(|(name, _)| name.to_owned()));
     checks
 }
 
-/// The entries of `reference.except` that the base lacks.
-fn new_exceptions([base, new]: [&Plan; 2]) -> impl Iterator<Item = &String> {
+/// The entries of `reference.except` and `reference.except_words` that the base lacks.
+fn new_exceptions([base, new]: [&Plan; 2]) -> impl Iterator<Item = String> {
+    let exceptions = |reference: &Reference| {
+        let former = || format!("{} {}", Reference::FORMER_WORDS, Reference::FORMER_CIRCUMSTANCES);
+        let words = reference.except_words.as_ref().map_or_else(former, |words| words.join(" "));
+        let words = words.split_whitespace().map(|word| format!("names with the word {word}"));
+        Vec::from_iter(reference.except.iter().cloned().chain(words))
+    };
     let both = base.expect.reference.iter().zip(&new.expect.reference);
-    both.flat_map(|(base, new)| new.except.iter().filter(|entry| !base.except.contains(entry)))
+    both.flat_map(move |(base, new)| {
+        let known = exceptions(base);
+        exceptions(new).into_iter().filter(move |entry| !known.contains(entry))
+    })
+}
+
+/// The entries of `unreached` that the base lacks.
+fn new_gaps([base, new]: [&Plan; 2]) -> impl Iterator<Item = String> {
+    let both = base.expect.unreached.iter().zip(&new.expect.unreached);
+    both.flat_map(|(base, new)| new.iter().filter(|gap| !base.contains(gap)).cloned())
+}
+
+/// The inputs that a flow no longer judges, because of its `sent_by`.
+fn narrower_flows([base, new]: [&Plan; 2]) -> impl Iterator<Item = String> {
+    new.expect.flows.iter().filter(|flow| !flow.sent_by.is_empty()).filter_map(|flow| {
+        let earlier = &base.expect.flows.iter().find(|it| it.name() == flow.name())?.sent_by;
+        let is_narrower = earlier.is_empty() || earlier.iter().any(|sender| !flow.sent_by.contains(sender));
+        is_narrower.then(|| format!("flow {}: inputs not sent by {}", flow.name(), flow.sent_by.join(" or ")))
+    })
 }
