@@ -67,11 +67,12 @@ fn a_new_gap_word_or_sender_is_a_weaker_test() {
         schema   = 1
         name     = "billing"
         intent   = "Each order gets an invoice."
+        cluster  = { brokers = 3, controllers = 1 }
         topic    = [{ name = "orders" }, { name = "invoices" }]
         producer = [{ name = "shop", topic = "orders", rate = "1/s" }]
         service  = [{ name = "billing", command = ["billing"] }]
         [expect]
-        flows     = [{ from = "orders", to = "invoices" }]
+        flows     = [{ from = "orders", to = "invoices", by = "key" }]
         reference = { except_words = ["attempt"] }
         unreached = []
     "#;
@@ -87,7 +88,7 @@ fn a_new_gap_word_or_sender_is_a_weaker_test() {
     for (change, name) in [
         (r#"expect.unreached=["topic refunds"]"#, "topic refunds"),
         (r#"expect.reference.except_words=["attempt","total"]"#, "names with the word total"),
-        (r#"expect.flows=[{from="orders",to="invoices",sent_by=["shop"]}]"#, "inputs not sent by shop"),
+        (r#"expect.flows=[{from="orders",to="invoices",by="key",sent_by=["shop"]}]"#, "inputs not sent by shop"),
     ] {
         let rows = weaker(&[], &[change]);
         assert!(rows.len() == 1 && rows[0].ends_with(name), "{rows:?}");
