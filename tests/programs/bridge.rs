@@ -188,7 +188,7 @@ fn a_signal_to_odradek_ends_the_program_and_leaves_no_temporary_folder() {
     // A minus selects the process group, as Ctrl-C does.
     for (name, signal) in [("run", "-INT -"), ("run", "-KILL "), ("sweep", "-TERM "), ("sweep", "-TERM -")] {
         let mut command = crate::support::command(&script.path("service"), &[name, "s.toml"]);
-        command.args(if name == "sweep" { &["--seeds", "1"][..] } else { &[] });
+        command.args(if name == "sweep" { &["--variant", "written", "--seeds", "1"][..] } else { &[] });
         command.env("TMPDIR", script.path("tmp")).env("ODRADEK_SPIN_SECONDS", "60").process_group(0);
         let child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
         wait_for(2);
