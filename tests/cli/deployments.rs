@@ -128,7 +128,7 @@ fn a_client_file_with_only_a_setting_that_brokers_have_too_is_read_by_its_name_o
         ("other.properties", "", [30_000, 30_000]),
     ] {
         let folder = project("from-shared-setting");
-        folder.write(&format!("deploy/{file}"), format!("{address}request.timeout.ms=10000\n"));
+        folder.write(format!("deploy/{file}"), format!("{address}request.timeout.ms=10000\n"));
         let (plan, _) = plan(&folder, &[]);
         let configs = [&plan.producers[0].config, &plan.consumers[0].config];
         assert_eq!(configs.map(|it| it.duration("request.timeout.ms").millis()), expected, "{file}");

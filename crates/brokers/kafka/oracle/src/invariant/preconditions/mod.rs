@@ -85,7 +85,8 @@ impl Preconditions {
             EventKind::TransactionBegan { .. } if !ctx.context.programs.contains(&event.node) => {
                 self.transactions.insert(event.node, Transaction { began: event.id, has_records: false });
             }
-            EventKind::RecordSent { .. } => {
+            // A record without a partition was refused, and has not joined the transaction.
+            EventKind::RecordSent { partition, .. } if partition.index >= 0 => {
                 self.transactions.get_mut(&event.node).into_iter().for_each(|open| open.has_records = true);
             }
             EventKind::TransactionStored { id, state: TransactionState::PrepareCommit, .. } => {
