@@ -272,7 +272,10 @@ impl World {
                 replica.hw_may_fall |= replica.role.epoch() != *leader_epoch;
                 enter_epoch(replica, Role::Follower { epoch: *leader_epoch });
             }
-            EventKind::Appended { base_offset, .. } => {
+            EventKind::Appended { base_offset, leading, .. } => {
+                if *leading {
+                    self.partitions[index].note_append_as_leader(broker, event.id);
+                }
                 self.ensure_loaded(event.id, index, broker, *base_offset);
                 let batch = appended_batch(&event.kind).expect("the event is Appended");
                 let replica = self.partitions[index].replica_mut(broker);

@@ -36,6 +36,14 @@ impl PartitionFold {
         }
     }
 
+    /// Notes an append, which shows a stray replica that has led since before its topic was deleted.
+    pub(in crate::fold) fn note_append_as_leader(&mut self, broker: i32, event: EventId) {
+        let is_known = |(leader, events): &(i32, Range<EventId>)| *leader == broker && events.contains(&event);
+        if self.strays().any(|stray| stray == broker) && !self.causes.stray_leaders.iter().any(is_known) {
+            self.causes.stray_leaders.push((broker, event..UNBOUNDED));
+        }
+    }
+
     /// Notes that `broker` does not lead any more.
     pub(in crate::fold) fn note_resignation(&mut self, broker: Option<i32>, event: EventId) {
         for (_, events) in self.causes.stray_leaders.iter_mut().filter(|(leader, _)| Some(*leader) == broker) {
