@@ -339,7 +339,7 @@ class GitHubExample(Pipeline, Repository):
         self.assertRegex(self.builds()[0], r"^1\.\d+")
 
     def test_settings_apply_and_the_failure_is_in_the_summary(self):
-        job = self.pull_request(set="expect.violation=[]\nproducer.order-service.template=a b\n", program=str(ODRADEK), budget="")
+        job = self.pull_request(set="expect.violation=[]\nproducer.order-service.template=a b\n", program=str(ODRADEK), budget="", variant="written")
         self.assert_job(job, False, "4x lost-write/")
         self.assertIn("again: odradek run 'scenarios/my orders.toml' --seed", job.summary)
         self.assertEqual(self.builds(), [])
@@ -360,7 +360,8 @@ class GitHubExample(Pipeline, Repository):
 
     def test_scenarios_are_patterns_files_and_built_in_names(self):
         job = self.pull_request(scenarios="**/my o*.toml\n\n  acks-all-loses-nothing \n", seeds="2")
-        self.assert_job(job, True, "4 of 4 runs: 4 passed")
+        # The scenario without an expected violation also gets the variant `search`.
+        self.assert_job(job, True, "6 of 6 runs: 6 passed")
 
     def test_empty_or_unmatched_scenarios_fail(self):
         self.assert_job(self.pull_request(scenarios=""), False, "scenarios is empty")
