@@ -77,10 +77,11 @@ fn bar(segment: &Segment, left: f64, right: f64, y: f64) -> Html {
 fn shorten_name(name: &str) -> String {
     const KEPT_END: usize = 11;
     const MAX_CHARS: usize = 24;
-    match name.char_indices().nth_back(KEPT_END - 1).filter(|_| name.chars().count() > MAX_CHARS) {
-        Some((end, _)) => format!("{}{}", truncate_str(&name[..end], MAX_CHARS - KEPT_END, "…"), &name[end..]),
-        None => name.to_owned(),
+    if name.chars().count() <= MAX_CHARS {
+        return name.to_owned();
     }
+    let (end, _) = name.char_indices().nth_back(KEPT_END - 1).expect("the name is longer than its kept end");
+    format!("{}{}", truncate_str(&name[..end], MAX_CHARS - KEPT_END, "…"), &name[end..])
 }
 
 /// Fits a bar's label: `broker-1 (epoch 2)` loses its remark, and `no leader` becomes `none`.

@@ -162,7 +162,8 @@ impl FreshIds {
         let in_all = |texts: &BTreeMap<String, String>| {
             texts.iter().map(|(name, text)| (name.clone(), in_value(name, text))).collect()
         };
-        let short_id = |name: &str, text: &str| self.0.get(text).filter(|_| is_id(name) || is_key(name)).cloned();
+        let short_id =
+            |name: &str, text: &str| if is_id(name) || is_key(name) { self.0.get(text).cloned() } else { None };
         HistoryMessage {
             key: message.key.as_ref().map(|key| in_value(KEY, key)),
             value: replace_leaves(&self.in_text(&message.value), short_id),

@@ -179,9 +179,10 @@ fn counts(model: &Model) -> Chart {
     let samples = model.channel_count_samples();
     let mut series = Vec::new();
     for problem in Condition::PROBLEMS {
-        let Some(label) = model.problem_label(problem).filter(|_| !model.traffic().channels.is_empty()) else {
-            continue;
-        };
+        if model.traffic().channels.is_empty() {
+            break;
+        }
+        let Some(label) = model.problem_label(problem) else { continue };
         let steps = samples.iter().map(|(at, counts)| (*at, counts.get(problem) as f64));
         series.push(Series { ink: Ink::Problem(problem), ..Series::new(label, steps) });
     }

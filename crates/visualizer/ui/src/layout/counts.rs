@@ -182,7 +182,7 @@ pub(crate) const COLUMNS: usize = 4;
 pub(crate) struct List {
     pub headers: [&'static str; COLUMNS],
     pub rows: Vec<(Item, [Value; COLUMNS])>,
-    /// What the list leaves out.
+    /// A sentence about the rows that the list leaves out.
     pub note: Option<String>,
 }
 

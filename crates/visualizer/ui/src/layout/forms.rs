@@ -88,8 +88,8 @@ fn field(section: &Section, path: KeyPath, value: &Value, plan: &Plan) -> Field 
     let (system, name) = (plan.system(), KeyPath(path.0[section.path.0.len()..].to_vec()).keys());
     let mut field =
         Field { path, name, value: value.clone(), help: String::new(), choices: Vec::new(), is_required: false };
-    let parameters =
-        section.text("kind").filter(|_| section.name == FAULT).and_then(fault_form).map_or(&[][..], |it| it.parameters);
+    let form = if section.name == FAULT { section.text("kind").and_then(fault_form) } else { None };
+    let parameters = form.map_or(&[][..], |it| it.parameters);
     if let Some(name) = field.name.strip_prefix(CONFIG).and_then(|rest| rest.strip_prefix('.')) {
         if let Some(setting) = settings_of(system, section.name).find(|setting| setting.name == name) {
             field.help = format!("{}\nThe value is {}.", setting.meaning, setting.kind);
@@ -176,7 +176,8 @@ impl Form {
     pub fn additions(&self, plan: &Plan) -> Vec<Addition> {
         let system = plan.system();
         let add = |name, help, path, value: Option<Value>| Some(Addition { name, help, edit: Edit::Set(path, value?) });
-        let kind = self.field("kind").filter(|_| self.table == FAULT).and_then(|kind| fault_form(kind.value.as_str()?));
+        let kind = if self.table == FAULT { self.field("kind") } else { None };
+        let kind = kind.and_then(|kind| fault_form(kind.value.as_str()?));
         let parameters = kind.into_iter().flat_map(|kind| kind.parameters).filter(|it| it.name != CONFIG);
         let mut additions = Vec::from_iter(
             parameters
@@ -246,7 +247,9 @@ pub(crate) fn table_additions(document: &DocumentMut, system: System) -> Vec<Add
                     names.find(|name| own.iter().all(|it| it.text("name") != Some(name))).unwrap_or_default().into();
             }
             Edit::Append(table.name.to_owned(), element)
-        } else if let Some((key, value)) = examples.next().filter(|_| own.is_empty()) {
+        } else if own.is_empty()
+            && let Some((key, value)) = examples.next()
+        {
             Edit::Set(KeyPath::default().key(table.name).key(key), value)
         } else {
             continue;
