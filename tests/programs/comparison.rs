@@ -137,6 +137,8 @@ fn a_table_prints_the_finding_for_odd_inputs_once_and_stores_its_input_with_the_
     let script = Script::new("odd-table", &crashes, &format!("{SCENARIO}odd_inputs = true\n"));
     let table = script.run_with(&["sweep", "s.toml", "--crash-points", "--quick"]);
     table.assert_ends(1, &["STUCK The service app crashes again after each restart", "(shop-0:4)", "fix:"]);
+    table.assert_ends(1, &["checks without a fault: odd-inputs STUCK", "(no fault, new)"]);
+    assert!(!table.text.contains("\n  odd inputs"), "{}", table.text);
     assert_eq!(table.text.matches("is in a crash loop").count(), 1, "{}", table.text);
     let verdict = std::fs::read(script.path("service/runs/crash-points/s/1-odd-inputs/verdict.json")).unwrap();
     let verdict: serde_json::Value = serde_json::from_slice(&verdict).unwrap();
@@ -151,13 +153,34 @@ fn a_check_without_faults_is_selected_repeated_and_accepted_without_any_crash_po
     let sweep =
         |more: &[&str]| script.run_with(&[&["sweep", "s.toml", "--crash-points", "--jobs", "1"], more].concat());
     sweep(&["--check", "many-inputs"]).assert_ends(1, &["INCOMPLETE", "needs `max_growth`"]);
-    sweep(&["--check", "odd-inputs"]).assert_ends(1, &["1 new finding", "(shop-0:4)"]);
+    sweep(&["--check", "odd-inputs"])
+        .assert_ends(1, &["1 new finding; the check odd-inputs fails (STUCK)", "(shop-0:4)"]);
     sweep(&["--failed", "--set", "service.app.env.FIXED='yes'"])
         .assert_ends(0, &["PASS: the flows hold with odd inputs, 1 fixed"]);
     sweep(&["--check", "odd-inputs"]).assert_ends(1, &["1 new finding"]);
     script.run_with(&["accept", "--all", "--reason", "Only our producers write here"]).assert_ends(0, &["accepted"]);
     assert!(!script.path("service/runs/accept").exists());
     sweep(&["--check", "odd-inputs"]).assert_ends(0, &["no new finding"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_race_is_the_finding_of_its_own_check_and_leaves_the_crash_points_their_verdict() {
+    let hook = "[[ -z $FIXED && $last == $EPOCHSECONDS ]] && fee=0; last=$EPOCHSECONDS";
+    let scenario = format!("{SCENARIO}reference = {{ inputs = 3, except_words = [] }}\n");
+    let script = Script::new("race-alone", &service(hook), &scenario);
+    let sweep =
+        |more: &[&str]| script.run_with(&[&["sweep", "s.toml", "--crash-points", "--jobs", "1"], more].concat());
+    sweep(&["--check", "races"])
+        .assert_ends(1, &["the check races fails (DIFFERS)", "has `0` in `fee` instead of `5`"]);
+    sweep(&["--failed", "--set", "service.app.env.FIXED='yes'"])
+        .assert_ends(0, &["PASS: the flows hold with overlapping inputs, 1 fixed"]);
+    sweep(&["--check", "races"]).assert_ends(1, &["1 new finding"]);
+    script.run_with(&["accept", "--all", "--reason", "A ticket"]).assert_ends(0, &["accepted"]);
+    assert!(!script.path("service/runs/accept").exists());
+    let phrases =
+        ["races known", "not tried: flow/differs/request-to-payments under faults", "at 1 selected crash point"];
+    sweep(&["--failure", "kill-after", "--step", "POST"]).assert_ends(0, &phrases);
 }
 
 #[test]

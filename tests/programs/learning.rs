@@ -257,13 +257,63 @@ fn a_failure_of_learning_quotes_the_error_of_the_service_and_names_a_stored_run(
 #[ignore = "slow"]
 fn learning_that_ends_after_it_has_followed_an_input_keeps_the_scenario_and_can_continue() {
     let script = Script::new("learn-continued", SERVICE, SCENARIO);
-    let in_the_way = script.path("service/runs/learn/s/1-changing-the-random-numbers");
+    let in_the_way = script.path("service/runs/learn/s/1-making-harmless-changes");
     fs::create_dir_all(&in_the_way).unwrap();
     fs::write(in_the_way.join("notes.txt"), "").unwrap();
     let more = [&MESSAGE[..], &["--command", "bash app.sh client-individual"]].concat();
     odradek(&script, "new s --system activemq --stub http://payments --learn", &more).assert_ends(2, &["To continue"]);
     fs::remove_dir_all(in_the_way).unwrap();
-    odradek(&script, "new scenarios/s.toml --learn", &[]).assert_ends(0, &["queue orders -> request to payments"]);
+    odradek(&script, "new scenarios/s.toml --learn", &[])
+        .assert_ends(0, &["queue orders -> request to payments", "of an unfinished command"]);
+    assert!(!script.path("service/runs/learn/s/unfinished.jsonl").exists());
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_runs_of_an_unfinished_command_are_reused_unless_the_service_has_changed() {
+    let script = project("resumed", SERVICE, SCENARIO);
+    let in_the_way = script.path("service/runs/learn/s/1-trying-the-checks");
+    fs::create_dir_all(&in_the_way).unwrap();
+    fs::write(in_the_way.join("notes.txt"), "").unwrap();
+    odradek(&script, "new s --learn", &MESSAGE).assert_ends(2, &["is not a run directory"]);
+    odradek(&script, "new s --learn", &MESSAGE).assert_ends(2, &["reused 4 runs"]);
+    fs::remove_dir_all(in_the_way).unwrap();
+    fs::write(script.path("service/app.sh"), with_body(r#"body='{"fee":5}'"#)).unwrap();
+    let run = odradek(&script, "new s --learn", &MESSAGE);
+    run.assert_ends(0, &["-> request to payments"]);
+    assert!(!run.text.contains("reused") && learned_text(&script).contains("fee = 5"), "{}", run.text);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_queue_of_activemq_may_have_two_colons_in_its_name() {
+    let script = Script::new("learn-colons", &SERVICE.replace("orders", r"users\c\caudit"), SCENARIO);
+    let compose = "services:\n  mq: { image: 'apache/activemq-classic:6.1.4' }\n";
+    fs::write(script.path("service/compose.yaml"), compose).unwrap();
+    odradek(&script, "new a --system activemq --command true --reads users::audit --writes done", &[])
+        .assert_ends(0, &[]);
+    let line = "new s --from compose.yaml --no-images --stub http://payments --learn --message";
+    odradek(&script, line, &[r#"users::audit={"id": "o-1"}"#, "--command", "app=bash app.sh client-individual"])
+        .assert_ends(0, &["queue users::audit -> request to payments"]);
+}
+
+#[test]
+fn the_messages_of_a_history_are_published_with_their_own_routing_keys() {
+    let scenario = r#"
+cluster = { system = "rabbitmq", brokers = 1 }
+phases = { warmup = "1s", chaos = "2s", settle = "4s" }
+queue = [{ name = "paid" }, { name = "others" }]
+binding = [{ exchange = "amq.direct", queue = "paid", routing_key = "order.paid" }, { exchange = "amq.direct", queue = "others", routing_key = "order.created" }]
+[[producer]]
+name = "shop"
+rate = "2/s"
+exchange = "amq.direct"
+routing_key = "order.created"
+histories = [[{ value = "created {n}" }, { key = "order.paid", value = "paid {n}" }]]
+"#;
+    let script = Script::new("routing-keys", "", scenario);
+    script.run_with(&["run", "s.toml", "--out", "run"]).assert_ends(0, &["PASS"]);
+    script.run_with(&["show", "run", "--kind", "MessageEnqueued"]).assert_ends(0, &["paid", "others"]);
 }
 
 #[test]

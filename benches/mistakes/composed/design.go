@@ -20,6 +20,14 @@ type Design struct {
 	CrashOnly bool   `json:"crash_only"`
 	// View is a further result of the messages, which views.go keeps. It may be empty.
 	View string `json:"view"`
+	// Histories says that each order is followed by its rating, and that learning gets a dump.
+	Histories bool `json:"histories"`
+	// OwnTraffic says that the application sends messages of its own to its input.
+	OwnTraffic bool `json:"own_traffic"`
+	// RandomValues says that each charge names a random gateway.
+	RandomValues bool `json:"random_values"`
+	// Shape is the form of an invoice's body.
+	Shape string `json:"shape"`
 	// Mistake is empty in a correct application.
 	Mistake string `json:"mistake"`
 	// TrueNames has the named mistakes of docs/guides/service-mistakes.md that are true of the planted one.
@@ -59,6 +67,7 @@ var mistakes = []struct {
 	{"counted-twice", func(d Design) bool { return d.View == "sums" || d.View == "periods" }, []string{notIdempotent}},
 	{"late-update", func(d Design) bool { return d.View == "latest" }, []string{ackFirst, ignoredError, skippedRecord}},
 	{"first-of-batch", func(d Design) bool { return d.View == "export" }, []string{ignoredError, skippedRecord}},
+	{"history-in-memory", func(d Design) bool { return d.Histories }, nil},
 }
 
 // Compose draws an application. The mistake is drawn last, so a seed gives the same patterns with and without one.
@@ -80,9 +89,14 @@ func Compose(seed uint64, hasMistake bool) Design {
 	}
 	d.Outbox = d.Outbox || d.Input == "request" || d.hasWorker()
 	if d.Input == "message" {
-		d.View = oneOf("", "sums", "latest", "periods", "export")
+		d.View = oneOf("", "", "sums", "latest", "periods", "export")
 	}
 	d.Batches = d.Batches || d.View == "export"
+	// Learning derives no totals from histories.
+	d.Histories = d.Input == "message" && d.View == "" && !d.Balance
+	d.OwnTraffic = d.Input == "message" && oneIn(3)
+	d.RandomValues = oneIn(3)
+	d.Shape = oneOf("json", "nested", "text")
 	for hasMistake && d.Mistake == "" {
 		if mistake := mistakes[random.IntN(len(mistakes))]; mistake.applies(d) {
 			d.Mistake, d.TrueNames = mistake.name, append(d.TrueNames, mistake.trueNames...)

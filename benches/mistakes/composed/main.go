@@ -21,6 +21,10 @@ type Order struct {
 	ID       string `json:"id"`
 	Customer string `json:"customer,omitempty"`
 	Amount   int    `json:"amount"`
+	// Type is "rated" or "ping" in a message that places no order.
+	Type string `json:"type,omitempty"`
+	// Gateway is set only in a charge.
+	Gateway string `json:"gateway,omitempty"`
 	// Fee is set only in an invoice.
 	Fee     int `json:"fee,omitempty"`
 	Attempt int `json:"attempt,omitempty"`
@@ -64,7 +68,7 @@ func insist(attempt func() error) {
 }
 
 func send(queue string, order Order) {
-	insist(func() error { return broker.Send(queue, order.json()) })
+	insist(func() error { return publish(queue, order.json()) })
 }
 
 // consume acknowledges each order, or each batch, after handle has returned.
@@ -85,6 +89,9 @@ func consume(ctx context.Context, queue string, handle func(Order)) {
 			order, err := parseOrder(body)
 			if err != nil {
 				log.Print("skipping an invalid order: ", err)
+				continue
+			}
+			if queue == "orders" && handleEvent(order) {
 				continue
 			}
 			orders = append(orders, order)
@@ -152,7 +159,9 @@ func handleOrder(order Order) {
 	}
 }
 
-func charge(order Order) error { return app.Charge(Order{ID: order.ID, Amount: order.Amount}.json()) }
+func charge(order Order) error {
+	return app.Charge(Order{ID: order.ID, Amount: order.Amount, Gateway: gateway()}.json())
+}
 
 func chargeOrDivert(order Order) {
 	if err := charge(order); err == nil {
@@ -206,7 +215,7 @@ func finish(order Order) (status string) {
 func invoice(order Order) {
 	order = Order{ID: order.ID, Amount: order.Amount, Fee: order.Amount/3 + 1}
 	if design.Mistake == "ignored-send" {
-		log.Print(broker.Send("invoices", order.json()))
+		log.Print(publish("invoices", order.json()))
 	} else {
 		send("invoices", order)
 	}
@@ -218,7 +227,7 @@ func relayOutbox() {
 		insist(func() (err error) { entries, err = store.Outbox(); return err })
 		for _, entry := range entries {
 			steps := []func() error{
-				func() error { return broker.Send(entry.Queue, []byte(entry.Body)) },
+				func() error { return publish(entry.Queue, []byte(entry.Body)) },
 				func() error { return store.MarkSent(entry) },
 			}
 			if design.Mistake == "marked-first" {
@@ -299,6 +308,9 @@ func main() {
 	ctx := context.Background()
 	if design.Outbox {
 		go relayOutbox()
+	}
+	if design.OwnTraffic {
+		go ping()
 	}
 	if design.Input == "request" {
 		go serveOrders()

@@ -1,6 +1,7 @@
-"""Writes an invoice for each order. After a restart, one field of each invoice is 0 instead of 30."""
+"""Writes an invoice for each order. After a restart, the field that the argument names is 0 instead of 30."""
 
 import json
+import sys
 from pathlib import Path
 
 from confluent_kafka import Consumer, Producer
@@ -14,6 +15,6 @@ consumer.subscribe(["orders"])
 while True:
     order = consumer.poll(1.0)
     if order and not order.error():
-        producer.produce("invoices", json.dumps({**json.loads(order.value() or ""), "billed_minutes": minutes}))
+        producer.produce("invoices", json.dumps({**json.loads(order.value() or ""), sys.argv[1]: minutes}))
         producer.flush()
         consumer.store_offsets(order)

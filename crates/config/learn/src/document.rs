@@ -260,16 +260,14 @@ impl Document {
         }
     }
 
-    /// Adds `expect.reference`, those entries to its `except` that it lacks, and `except_words` unless it has that. Each entry comes
-    /// with its reason.
-    pub fn add_reference(&mut self, except: &[(String, String)], words: &[String]) {
-        let remark =
-            "Learned: all other values must match a run without faults, except those whose names tell of a failure.";
-        let words = plan::write::string_array(words);
+    /// Adds `expect.reference`, and those entries to its `except` that it lacks. Each entry comes with its reason.
+    pub fn add_reference(&mut self, except: &[(String, String)]) {
+        let remark = "Learned: all other values must match a run without faults, whatever their names.";
         let entries = if except.is_empty() { "" } else { ", except = []" };
-        self.add_key("expect", "reference", &format!("{{ except_words = {words}{entries} }}"), remark);
+        self.add_key("expect", "reference", &format!("{{ except_words = []{entries} }}"), remark);
         let reference = self.table("expect").get_mut("reference").and_then(Item::as_table_like_mut).expect(VALID);
-        reference.entry("except_words").or_insert(words.parse::<Value>().expect(GENERATED).into());
+        // Without the key, the words of release 0.5.0 would apply.
+        reference.entry("except_words").or_insert(Array::new().into());
         for (entry, reason) in except {
             push_text(reference.entry("except").or_insert(Array::new().into()), Some(reason), entry);
         }

@@ -33,26 +33,21 @@ pub fn follow_inputs(
     runner: &mut dyn Runner,
 ) -> Result<Followed, String> {
     let mut unique = make_unique(document, sample, start, runner)?;
+    let Some((name, sample)) = unique.source.clone().zip(sample) else { return Ok(unique) };
     let ways = start.ways(&unique.plan, &unique.run.inventory);
-    let way = main_way(&ways, unique.source.as_ref()).expect("the inputs have been followed");
-    if sample.is_some()
-        && let Some(reason) = way.confusion_with(&ways)
-    {
+    let way = main_way(&ways, Some(&name)).expect("the inputs have been followed");
+    if let Some(reason) = way.confusion_with(&ways) {
         return Err(format!(
             "error: {reason}\nhelp: give the sample other ids, such as with another prefix before {{n}}"
         ));
     }
-    if let Some(name) = &unique.source {
-        unique.document.set_in_client(name, "rate", &way.sustainable_rate());
-    }
+    unique.document.set_in_client(&name, "rate", &way.sustainable_rate());
     let reach = Reach::of(way);
 
     let mut tried = Vec::new();
     for variation in Variation::ALL {
         let mut document = unique.document.clone();
-        if let Some((name, sample)) = unique.source.as_ref().zip(sample) {
-            vary(&mut document, name, sample, variation);
-        }
+        vary(&mut document, &name, sample, variation);
         if tried.contains(&document.text()) {
             continue;
         }
@@ -61,7 +56,7 @@ pub fn follow_inputs(
         let run = runner.run("varying the inputs", &plans::with_many_inputs(&plan))?;
         let ways = start.ways(&plan, &run.inventory);
         let is_unvaried = document.text() == unique.document.text();
-        if main_way(&ways, unique.source.as_ref()).is_some_and(|way| is_unvaried || Reach::of(way).includes(&reach)) {
+        if main_way(&ways, Some(&name)).is_some_and(|way| is_unvaried || Reach::of(way).includes(&reach)) {
             if tried.len() > 1 {
                 document.notes.push(variation.describe_fallback().to_owned());
             }
@@ -126,11 +121,11 @@ fn make_unique(
             continue;
         }
         tried.push(document.text());
-        let (mut plan, mut run) = send_inputs(&mut document, start, runner)?;
+        let (mut plan, mut run) = send_inputs(&mut document, sample.is_some(), start, runner)?;
         // A log has the ids too, so files count only if the inputs reach no other place.
         let has_way = main_way(&start.ways(&plan, &run.inventory), source.as_ref()).is_some();
         if !has_way && crate::files::declare(&mut document, &run.inventory) {
-            (plan, run) = send_inputs(&mut document, start, runner)?;
+            (plan, run) = send_inputs(&mut document, sample.is_some(), start, runner)?;
         }
         let ways = start.ways(&plan, &run.inventory);
         let Some(way) = main_way(&ways, source.as_ref()) else {
@@ -149,14 +144,23 @@ fn make_unique(
     best.map(|(_, followed)| followed).ok_or_else(|| first_error.expect("a sample can always be sent as it is"))
 }
 
-/// Repeats the run while it finds topics or queues to declare.
-fn send_inputs(document: &mut Document, start: &Start, runner: &mut dyn Runner) -> Result<(Plan, RunResult), String> {
+/// Repeats the run while it finds topics or queues to declare. With `is_trial`, few inputs try the values of a sample, and a run with
+/// many follows.
+fn send_inputs(
+    document: &mut Document,
+    is_trial: bool,
+    start: &Start,
+    runner: &mut dyn Runner,
+) -> Result<(Plan, RunResult), String> {
     let mut rounds = 1..MAX_ROUNDS;
     let mut declarations = 0..MAX_DECLARATIONS;
     loop {
         let plan = runner.resolve(&document.text(), SEED)?;
-        let run = runner.run("following the inputs", &plans::with_few_inputs(&plan))?;
+        let with_inputs = if is_trial { plans::with_few_inputs(&plan) } else { plans::with_many_inputs(&plan) };
+        let run = runner.run("following the inputs", &with_inputs)?;
         let has_late = !rounds.is_empty() && start.declare_late_topics(document, &plan, &run.inventory);
+        // A program seldom reads its own output, and the run after a trial has the topic anyway.
+        let has_late = has_late && !(is_trial && plan.programs().count() == 1);
         let has_missing = declarations.next().is_some() && start.declare_missing(document, &plan, &run);
         if has_late {
             rounds.next();

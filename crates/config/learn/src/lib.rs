@@ -20,7 +20,6 @@ mod mutations;
 mod names;
 mod observe;
 mod plans;
-mod probes;
 mod queries;
 mod replicas;
 pub mod samples;
@@ -33,6 +32,7 @@ mod totals;
 mod trial;
 mod uncovered;
 mod values;
+mod varying;
 mod way;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -40,18 +40,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use flows::Unreached;
 use flows::inventory::Inventory;
 use plan::Plan;
+use serde::{Deserialize, Serialize};
 
 use self::checks::Observations;
 pub use self::commands::{add_runtime_options, add_services};
 pub use self::compact::compact;
 use self::document::Document;
-use self::follow::Followed;
+use self::observe::Repeated;
 use self::samples::Sample;
 use self::start::Start;
 pub use self::stubs::{Stub, add_stubs, propose_stub};
 
-/// The number of runs if none is repeated.
-pub const USUAL_RUNS: usize = 9;
+/// The number of runs if none is repeated, and no value varies.
+pub const USUAL_RUNS: usize = 5;
 /// The number of times that checks are removed and the rest tried again.
 const MAX_ROUNDS: usize = 3;
 /// The number of times that a run is repeated with further topics or queues. A program may name only one before it exits.
@@ -68,11 +69,13 @@ pub trait Runner {
     fn run(&mut self, purpose: &str, plan: &Plan) -> Result<RunResult, String>;
 
     /// Gets the scenario with its inputs and without new checks, once an input has been followed. Learning can continue from that text.
-    fn on_followed(&mut self, _text: String) {}
+    fn on_followed(&mut self, _text: &str) -> Result<(), String> {
+        Ok(())
+    }
 }
 
 /// The parts of a run's report that learning needs.
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
 pub struct RunResult {
     /// Empty unless the plan has `learning`.
     pub inventory: Inventory,
@@ -122,6 +125,7 @@ impl Additions {
 }
 
 /// The result of [`learn`].
+#[derive(Default)]
 pub struct Learned {
     /// The completed scenario.
     pub text: String,
@@ -155,35 +159,30 @@ pub fn learn(
 ) -> Result<Learned, String> {
     let mut document = Document::parse(text)?;
     let start = Start::measure(&mut document, sample, additions, runner)?;
-    document.notes.extend(sample.iter().flat_map(|sample| sample.notes()).cloned());
-    let Followed { document, plan, run, .. } = follow::follow_inputs(&document, sample, &start, runner)?;
-    runner.on_followed(document.text());
-    let mut ways = start.ways(&plan, &run.inventory);
+    let notes = sample.map_or(&[][..], Sample::notes);
+    document.notes.extend_from_slice(notes);
+    let followed = follow::follow_inputs(&document, sample, &start, runner)
+        .map_err(|error| notes.iter().fold(error, |error, note| format!("{error}\nnote: {note}")))?;
+    runner.on_followed(&followed.document.text())?;
+    let plan = &followed.plan;
+    let inventory = &followed.run.inventory;
 
-    let later_run = runner.run("changing the random numbers", &plans::with_other_random_numbers(&plan))?.inventory;
-    let later = start.ways(&plan, &later_run);
+    let mut ways = start.ways(plan, inventory);
+    let repeated = Repeated::run(&followed, &ways, &start, runner)?;
+    let later = start.ways(plan, repeated.later());
     ways.iter_mut().for_each(|way| way.confirm(&later));
-    let writes = counters::writes_to_abort(&ways);
-    let mut aborted = None;
-    if !writes.is_empty() {
-        aborted = Some(runner.run("moving the counters apart", &plans::with_aborts(&plan, &writes))?.inventory);
-    }
-
-    let exclusions = way::exclusions(&plan, &ways, &run.inventory);
-    let followed =
-        observe::Followed { document: &document, plan: &plan, ways: &ways, longer: &run.inventory, random: &later_run };
-    let varying = observe::find_varying(&followed, exclusions.keys().cloned().collect(), runner)?;
-    let replicas = replicas::find(&ways[0], &run.inventory, &later_run);
+    let exclusions = way::exclusions(plan, &ways, inventory);
+    let settings = observe::settings(plan, exclusions.keys().cloned());
     let observed = Observations {
-        replicas: &replicas,
         before: &start.inventory,
         ways: &ways,
         later: &later,
-        aborted: aborted.as_ref(),
-        varying: &varying,
+        aborted: &counters::move_apart(plan, &ways, runner)?,
+        varying: &repeated.find_varying(&followed, &ways, &settings, runner)?,
+        replicas: &replicas::find(&ways[0], inventory, repeated.later()),
         exclusions: &exclusions,
     };
-    let learned = trial::try_checks(&document, &plan, &observed, &run, sample.is_some(), runner)?;
+    let learned = trial::try_checks(&followed, &observed, sample.is_some(), runner)?;
     Ok(Learned { start_seconds: start.seconds, ..learned })
 }
 

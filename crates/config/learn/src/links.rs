@@ -8,7 +8,7 @@ use plan::{Flow, Times};
 
 use crate::ids::{self, Id, Reader, common_value};
 use crate::names::{has_any, is_id, leaf};
-use crate::probes::Varying;
+use crate::varying::Varying;
 use crate::way::{Stop, Way};
 
 const MAX_KIND_BYTES: usize = 100;

@@ -1,4 +1,6 @@
 //! Repeats the undisturbed run with harmless changes, to see which values may vary.
+//!
+//! One run has all those changes. Only if it ends differently do further runs tell chance, delays and races apart.
 
 use std::collections::BTreeSet;
 
@@ -9,79 +11,93 @@ use plan::{Plan, Reference};
 use steps::Role;
 
 use crate::destinations::has_topics;
-use crate::document::Document;
-use crate::names::has_any;
-use crate::probes::{Dependence, Probes, Subject, Varying};
-use crate::way::Way;
-use crate::{Runner, SEED, ids, names, plans};
+use crate::follow::Followed;
+use crate::start::Start;
+use crate::varying::{Dependence, Repeats, Subject, Varying, differences};
+use crate::way::{Way, exclusions};
+use crate::{Runner, SEED, names, plans};
 
-/// The words in the names of values that only a failure changes, so that no harmless run can show them.
-const WORDS_OF_FAILURES: [&str; 5] = ["attempt", "try", "retry", "error", "exception"];
-
-/// The runs that have followed many inputs.
-pub struct Followed<'a> {
-    pub document: &'a Document,
-    pub plan: &'a Plan,
-    pub ways: &'a [Way<'a>],
-    pub longer: &'a Inventory,
-    /// The same inputs and further ones, with other random numbers.
-    pub random: &'a Inventory,
+/// The repeats of the run that has followed the inputs.
+pub struct Repeated {
+    changed: Inventory,
+    /// `None` if the harmless changes have had no effect.
+    random: Option<Inventory>,
 }
 
-/// The value of `except_words`. A word that a field of the inputs has too names data.
-pub fn except_words(ways: &[Way<'_>]) -> Vec<String> {
-    let inputs = ways.iter().flat_map(|way| &way.stops[0].entries[0]).copied();
-    let mut fields = ids::fields(inputs);
-    fields.retain(|field| !field.starts_with("response"));
-    let words = WORDS_OF_FAILURES.into_iter().filter(|word| !fields.iter().any(|field| has_any(field, word)));
-    words.map(str::to_owned).collect()
-}
+impl Repeated {
+    pub fn run(
+        followed: &Followed,
+        ways: &[Way<'_>],
+        start: &Start,
+        runner: &mut dyn Runner,
+    ) -> Result<Repeated, String> {
+        let Followed { plan, run, .. } = followed;
+        let mut requests = plans::first_of_each_kind(ways[0].steps.iter(), &[Role::Write, Role::Read]);
+        requests.sort_by_key(|request| request.role != Role::Write);
+        let with_changes = plans::with_harmless_changes(&with_redeliveries(followed, ways, runner), &requests);
+        let changed = runner.run("making harmless changes", &with_changes)?.inventory;
 
-/// `except` has the places that hold no result.
-pub fn find_varying(followed: &Followed<'_>, except: Vec<String>, runner: &mut dyn Runner) -> Result<Varying, String> {
-    let Followed { plan, ways, longer, random, .. } = *followed;
-    let mut with_reference = plan.clone();
-    let mut settings = with_reference.expect.reference.get_or_insert_with(Reference::blank).clone();
-    settings.except = except;
-    settings.except_words.get_or_insert_with(|| except_words(ways));
-    if flows::reference::compare(&longer.effects, &longer.effects, &settings).places.is_empty() {
-        return Ok(Varying::default());
-    }
-    let reference_plan = with_reference.reference_plan().expect("the plan has a reference");
-    let reference = runner.run("sending one input at a time", &reference_plan)?.inventory;
-    let rescheduled = runner.run("changing the schedule", &plans::with_other_schedule(plan))?.inventory;
-    let repeated = runner.run("repeating the inputs", &plans::with_repeats(plan))?.inventory;
-
-    let mut requests = plans::first_of_each_kind(ways[0].steps.iter(), &[Role::Write, Role::Read]);
-    requests.sort_by_key(|request| request.role != Role::Write);
-    let delayed_plan = plans::with_delays(&with_redeliveries(followed, runner), settings.inputs, &requests);
-    let delayed = runner.run("delaying deliveries and responses", &delayed_plan)?.inventory;
-
-    let probes = Probes {
-        reference: &reference.effects,
-        longer: &longer.effects,
-        random: &random.effects,
-        rescheduled: &rescheduled.effects,
-        delayed: &delayed.effects,
-        has_restart: delayed.restarts > reference.restarts,
-        repeated: &repeated.effects,
-    };
-    let mut varying = probes.find_varying(&settings);
-    for subject in fields_with_instance(plan, ways) {
-        if varying.is_compared(&subject.0) {
-            varying.subjects.insert(subject, Dependence::Instance);
+        let later = start.ways(plan, &changed);
+        let settings = settings(plan, exclusions(plan, ways, &run.inventory).into_keys());
+        let is_unchanged = changed.restarts == run.inventory.restarts
+            && ways.iter().all(|way| way.among(&later).is_some_and(|later| way.is_like(later)))
+            && differences(&run.inventory.effects, &changed.effects, &settings).is_empty();
+        if is_unchanged {
+            return Ok(Repeated { changed, random: None });
         }
+        let random = runner.run("changing the random numbers", &plans::with_other_random_numbers(plan))?.inventory;
+        Ok(Repeated { changed, random: Some(random) })
     }
-    Ok(varying)
+
+    /// A run with further inputs and a long end, in which no delay has had an effect.
+    pub fn later(&self) -> &Inventory {
+        self.random.as_ref().unwrap_or(&self.changed)
+    }
+
+    /// `settings` has the places that hold no result.
+    pub fn find_varying(
+        &self,
+        Followed { plan, run, .. }: &Followed,
+        ways: &[Way<'_>],
+        settings: &Reference,
+        runner: &mut dyn Runner,
+    ) -> Result<Varying, String> {
+        let repeats = Repeats {
+            undisturbed: &run.inventory.effects,
+            changed: &self.changed.effects,
+            has_restart: self.changed.restarts > run.inventory.restarts,
+            random: &self.later().effects,
+            rescheduled: None,
+        };
+        let mut varying = repeats.find_varying(settings);
+        if varying.may_hide_race() {
+            let rescheduled = runner.run("changing the schedule", &plans::with_other_schedule(plan))?.inventory;
+            varying = Repeats { rescheduled: Some(&rescheduled.effects), ..repeats }.find_varying(settings);
+        }
+        for subject in fields_with_instance(plan, ways) {
+            if varying.is_compared(&subject.0) {
+                varying.subjects.insert(subject, Dependence::Instance);
+            }
+        }
+        Ok(varying)
+    }
+}
+
+/// The scenario's `expect.reference` as learning leaves it, with these further entries in `except`.
+pub fn settings(plan: &Plan, except: impl IntoIterator<Item = String>) -> Reference {
+    let mut settings = plan.expect.reference.clone().unwrap_or_else(Reference::blank);
+    settings.except.extend(except);
+    settings.except_words.get_or_insert_default();
+    settings
 }
 
 /// Adds a rival consumer to each queue that a program reads. It crashes at each message, so the broker marks that as redelivered,
 /// although the program gets it for the first time. Kafka has no such mark.
-fn with_redeliveries(Followed { document, plan, ways, .. }: &Followed<'_>, runner: &mut dyn Runner) -> Plan {
+fn with_redeliveries(Followed { document, plan, .. }: &Followed, ways: &[Way<'_>], runner: &mut dyn Runner) -> Plan {
     let stops = ways.iter().flat_map(|way| way.stops.iter().filter(|stop| way.readers_of(stop).next().is_some()));
     let queues = stops.filter(|stop| !has_topics(plan) && stop.place.kind == PlaceKind::Messages);
-    let mut document = (*document).clone();
-    let mut plan = (*plan).clone();
+    let mut document = document.clone();
+    let mut plan = plan.clone();
     for queue in BTreeSet::from_iter(queues.map(|stop| &stop.place.name)) {
         let name = names::unused("rival", |name| plan.group(name).is_some());
         let keys = format!(

@@ -29,15 +29,16 @@ const BURST: u32 = 20;
 const LATENESS: Duration = Duration::from_secs(3);
 /// A rate at which a late response and a redelivery end before the next input.
 const DELAYED_RATE: Rate = Rate { count: 10, per: Duration::from_secs(60) };
-/// The time of the first delayed input, which is in another minute than that of the other runs.
-const DELAYED_START: Duration = Duration::from_secs(61);
 
-/// A short run in which inputs overlap, without the scenario's faults and the expectations that may depend on them.
+/// A short run in which inputs overlap, without the scenario's faults and the expectations that may depend on them. It lists its
+/// effects, which learning compares with a run that it has made already.
 pub fn with_burst(scenario: &Plan) -> Plan {
     let mut plan = scenario.clone();
     plan.remove_faults();
     plan.expect.never.clear();
     plan.expect.eventually.clear();
+    plan.expect.reference = None;
+    plan.learning = Some(Learning::Inputs);
     plan.set_bursts(&[Burst { at: Duration::ZERO, count: BURST }]);
     (plan.phases.chaos, plan.phases.settle) = (INPUTS, ARRIVAL);
     plan
@@ -84,29 +85,24 @@ fn sustainable_rate(scenario: &Plan) -> Rate {
     slowest.filter(|rate| rate.interval() <= Duration::from_secs(60)).unwrap_or(RATE)
 }
 
-/// A run in which each input is sent twice, which a service cannot tell from a redelivery.
-pub fn with_repeats(scenario: &Plan) -> Plan {
-    let mut plan = with_few_inputs(scenario);
-    // The fault must be active when the first input is sent.
-    plan.phases.inputs_start = Some(INTERVAL);
-    add_fault(&mut plan, Duration::ZERO, None, FaultKind::RepeatInput { node: sources(scenario), lasts: None });
-    plan
-}
-
-/// A run whose inputs come a minute later and have old timestamps, and in which each of these requests gets one late response.
-/// No input overtakes another, and no process ends.
-pub fn with_delays(scenario: &Plan, inputs: u32, requests: &[&ProgramStep]) -> Plan {
+/// The run with other random numbers, whose inputs also come slowly and have old timestamps, and in which each of these requests gets one
+/// late response. No input overtakes another, and no process ends. Only the first inputs get the long end.
+pub fn with_harmless_changes(scenario: &Plan, requests: &[&ProgramStep]) -> Plan {
     let rate = [DELAYED_RATE, sustainable_rate(scenario)].into_iter().max_by_key(|rate| rate.interval());
     let rate = rate.expect("the array has two rates");
-    let mut plan = scenario.undisturbed(inputs, rate);
-    plan.phases.inputs_start = Some(DELAYED_START);
-    plan.phases.inputs_stop = plan.phases.inputs_stop.map(|stop| stop.plus(DELAYED_START));
-    plan.phases.chaos = plan.phases.chaos.plus(DELAYED_START);
+    let mut plan = scenario.undisturbed(INPUTS_BEFORE_LONG_END, rate);
+    plan.learning = Some(Learning::OtherRandomNumbers);
+    // The faults must be active when the first input is sent.
+    plan.phases.inputs_start = Some(INTERVAL);
+    plan.phases.inputs_stop = plan.phases.inputs_stop.map(|stop| stop.plus(INTERVAL));
+    plan.phases.chaos = plan.phases.chaos.plus(INTERVAL);
+    plan.phases.settle =
+        Duration::from_nanos(LONG_ARRIVAL.nanos().saturating_sub(plan.phases.chaos.nanos())).max(ARRIVAL);
     let node = sources(scenario);
     let old_clock = FaultKind::Clock { node, jump: LONG_ARRIVAL, drift: Ratio(0), back: true, lasts: None };
     add_fault(&mut plan, Duration::ZERO, None, old_clock);
-    for (index, request) in (0..u64::from(inputs)).zip(requests) {
-        let at = DELAYED_START.plus(Duration::from_nanos(index * rate.interval().nanos()));
+    for (index, request) in (0..u64::from(MANY_INPUTS)).zip(requests) {
+        let at = INTERVAL.plus(Duration::from_nanos(index * rate.interval().nanos()));
         let to = peers(scenario, request);
         let stall = FaultKind::StallConnection { from: Selector::emitter(), to, lasts: Some(LATENESS) };
         add_fault(&mut plan, at, Some(first_occurrence(request, false)), stall);

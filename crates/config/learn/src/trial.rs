@@ -1,25 +1,24 @@
 //! Writes the derived checks, tries them in runs without faults, and lists what they leave open.
 
-use plan::{Plan, Reference};
+use plan::Plan;
 
 use crate::checks::{Checks, Observations, Rejected};
-use crate::document::Document;
+use crate::follow::Followed;
 use crate::gaps::{Gaps, closing_sample};
-use crate::probes::{Varying, entry_of};
-use crate::{Learned, MAX_ROUNDS, RunResult, Runner, SEED, indented, mutations, observe, plans, uncovered};
+use crate::varying::{count_inputs, describe_race, differences, entry_of};
+use crate::{Learned, MAX_ROUNDS, RunResult, Runner, SEED, indented, mutations, observe, plans, table_cost, uncovered};
 
 /// The growth of connections or threads that a scenario permits. The usual pools have up to 200.
 const MAX_GROWTH: &str = "250";
 
 /// Writes the checks, and tries them on a burst of inputs. A check that cannot be judged is left out, and one that finds a violation stays.
 pub fn try_checks(
-    document: &Document,
-    plan: &Plan,
+    followed: &Followed,
     observed: &Observations<'_>,
-    followed: &RunResult,
     has_new_input: bool,
     runner: &mut dyn Runner,
 ) -> Result<Learned, String> {
+    let Followed { document, plan, .. } = followed;
     let mut rejected = Rejected::new();
     let mut hints = Vec::new();
     for _ in 0..MAX_ROUNDS {
@@ -27,46 +26,29 @@ pub fn try_checks(
         if checks.covered.is_empty() {
             break;
         }
-        add_reference(&mut checks.document, observed);
+        if observed.varying.places.iter().any(|place| observed.varying.is_compared(place)) {
+            checks.document.add_reference(&exceptions(observed));
+        }
         let with_checks = runner.resolve(&checks.document.text(), SEED)?;
         let run = runner.run("trying the checks", &plans::with_burst(&with_checks))?;
         if checks.reject(&run, &mut rejected) {
             hints = [run.warnings, run.errors].concat();
             continue;
         }
-        let is_unjudged = !run.violated.contains(Reference::CHECK) && !observed.varying.places.is_empty();
-        if is_unjudged && let Some(reason) = run.failures.get(Reference::CHECK) {
-            // A comparison that cannot be made says nothing about the application. Its places are listed as gaps instead.
-            let varying = &Varying { places: Default::default(), ..observed.varying.clone() };
-            let observed = &Observations { varying, ..*observed };
-            let mut learned = try_checks(document, plan, observed, followed, has_new_input, runner)?;
-            learned.warnings.push(format!("the comparison with an undisturbed run is left out: {reason}"));
-            return Ok(learned);
-        }
-        let RunResult { failures, unreached, .. } = run;
-        if let Some((_, reason)) = failures.iter().find(|(name, _)| has_new_input && has_check(plan, name)) {
+        if let Some((_, reason)) = run.failures.iter().find(|(name, _)| has_new_input && has_check(plan, name)) {
             return Err(format!(
                 "error: with the sample, a check that the scenario has already fails without any fault: {reason}\n\
                  help: adapt that check to the new input, or learn this sample in a scenario of its own"
             ));
         }
-        let mut findings = observed.varying.findings.clone();
-        findings.extend(uncovered::failed_acknowledgements(observed.ways[0].steps));
-        let mut warnings = warnings(plan, observed, followed, &checks, &rejected);
-        for (name, reason) in failures {
-            if checks.has_added(&name) || name == Reference::CHECK {
-                findings.push(reason);
-            } else {
-                warnings.push(format!("the scenario does not pass even without a fault: {reason}"));
-            }
-        }
-        let mut gaps = Gaps { unreached, ..Gaps::default() };
-        uncovered::add_places(&mut gaps, plan, observed, &followed.inventory, &checks.covered);
+        let findings = findings(followed, observed, &checks, &run);
+        let warnings = warnings(followed, observed, &checks, &rejected, &run);
+        let mut gaps = Gaps { unreached: run.unreached, ..Gaps::default() };
+        uncovered::add_places(&mut gaps, plan, observed, &followed.run.inventory, &checks.covered);
         uncovered::add_values_beside_totals(&mut gaps, plan, observed);
         gaps.unchecked.extend(checks.partly_covered.iter().cloned());
         mutations::add_unnoticed(&mut gaps, &with_checks, &checks, observed);
-        let is_whole = crate::table_cost::is_cheap(plan, &followed.inventory.steps);
-        return Ok(finish(checks, plan, is_whole, gaps, findings, warnings));
+        return Ok(Learned { findings, warnings, ..finish(checks, followed, gaps) });
     }
     let reasons = rejected.iter().map(|(label, reason)| format!("{label}: {reason}")).chain(hints);
     Err(format!(
@@ -76,14 +58,27 @@ pub fn try_checks(
     ))
 }
 
-fn add_reference(document: &mut Document, Observations { varying, exclusions, ways, .. }: &Observations<'_>) {
-    if !varying.places.iter().any(|place| varying.is_compared(place)) {
-        return;
-    }
+/// The entries of the reference's `except`, each with its reason.
+fn exceptions(Observations { varying, exclusions, .. }: &Observations<'_>) -> Vec<(String, String)> {
     let places = exclusions.iter().map(|(place, kind)| (place.clone(), format!("This seems to be {kind}.")));
     let values =
         varying.subjects.iter().map(|(subject, cause)| (entry_of(subject), format!("This {}.", cause.describe())));
-    document.add_reference(&places.chain(values).collect::<Vec<_>>(), &observe::except_words(ways));
+    places.chain(values).collect()
+}
+
+/// The violations of the new checks in their trial, and the races.
+fn findings(followed: &Followed, observed: &Observations<'_>, checks: &Checks<'_>, trial: &RunResult) -> Vec<String> {
+    let violated = trial.failures.iter().filter(|(name, _)| checks.has_added(name));
+    let mut findings: Vec<String> = violated.map(|(_, reason)| reason.clone()).collect();
+    let mut races = observed.varying.races.clone();
+    // An input that violates a flow differs too.
+    if findings.is_empty() && !observed.varying.places.is_empty() {
+        let settings = observe::settings(&followed.plan, exceptions(observed).into_iter().map(|(entry, _)| entry));
+        races.extend(count_inputs(&differences(&followed.run.inventory.effects, &trial.inventory.effects, &settings)));
+    }
+    findings.extend(races.iter().map(|(subject, inputs)| describe_race(subject, *inputs)));
+    findings.extend(uncovered::failed_acknowledgements(observed.ways[0].steps));
+    findings
 }
 
 fn has_check(plan: &Plan, name: &str) -> bool {
@@ -92,11 +87,11 @@ fn has_check(plan: &Plan, name: &str) -> bool {
 }
 
 fn warnings(
-    plan: &Plan,
+    Followed { plan, run: followed, .. }: &Followed,
     observed: &Observations<'_>,
-    followed: &RunResult,
     checks: &Checks<'_>,
     rejected: &Rejected,
+    trial: &RunResult,
 ) -> Vec<String> {
     let ways = observed.ways;
     let is_lost = |name: &&String| !ways.iter().any(|way| way.source == **name && way.has_destination());
@@ -109,18 +104,14 @@ fn warnings(
     warnings.extend(followed.inventory.exits.iter().chain(&followed.warnings).cloned());
     warnings.extend(followed.inventory.unread.iter().map(|place| format!("not searched: {place}")));
     warnings.extend(rejected.iter().map(|(label, reason)| format!("the check of {label} is left out: {reason}")));
+    let others = trial.failures.iter().filter(|(name, _)| !checks.has_added(name)).map(|(_, reason)| reason);
+    let others = others.chain(trial.inventory.problems.values());
+    warnings.extend(others.map(|reason| format!("the scenario does not pass even without a fault: {reason}")));
     warnings
 }
 
 /// Writes the gaps, and the keys that only a table of crash points needs.
-fn finish(
-    mut checks: Checks<'_>,
-    plan: &Plan,
-    is_whole_table: bool,
-    gaps: Gaps,
-    findings: Vec<String>,
-    warnings: Vec<String>,
-) -> Learned {
+fn finish(mut checks: Checks<'_>, Followed { plan, run, .. }: &Followed, gaps: Gaps) -> Learned {
     // The user has decided on the entries that are in `unchecked` already.
     let undecided: Vec<String> =
         gaps.undecided.into_iter().filter(|gap| !plan.expect.unchecked.contains(gap)).collect();
@@ -157,10 +148,9 @@ fn finish(
         "true",
         "Delivers some data to your services in pieces, as a real network does.",
     );
-    document.test_crash_points(is_whole_table);
+    document.test_crash_points(table_cost::is_cheap(plan, &run.inventory.steps));
     Learned {
         text: document.text(),
-        start_seconds: 0,
         notes: checks.document.notes,
         ways: checks.ways,
         undecided,
@@ -170,7 +160,6 @@ fn finish(
             .iter()
             .map(|place| format!("{}. {}", place.describe(), closing_sample(place)))
             .collect(),
-        findings,
-        warnings,
+        ..Learned::default()
     }
 }

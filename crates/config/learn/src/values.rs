@@ -9,8 +9,8 @@ use steps::StepName;
 use crate::ids::{self, common_value, is_time};
 use crate::links::Link;
 use crate::names::{BOOKKEEPING, has_any, leaf};
-use crate::probes::{Dependence, Varying};
 use crate::totals::rounded;
+use crate::varying::{Dependence, Varying};
 use crate::way::{Stop, Way, writes_rows};
 
 /// The number of a flow's fields that are checked.

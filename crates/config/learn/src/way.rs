@@ -274,6 +274,13 @@ impl<'a> Way<'a> {
         ways.iter().find(|way| way.source == self.source)
     }
 
+    /// Whether the same way in another run has the same places and totals.
+    pub fn is_like(&self, other: &Way<'_>) -> bool {
+        self.stops.len() == other.stops.len()
+            && self.stops.iter().all(|stop| other.stop_like(stop).is_some())
+            && self.totals.iter().all(|total| total.is_in(other))
+    }
+
     /// Excludes the places that the inputs have left again at the end of a longer run, and the totals that do not hold there.
     pub fn confirm(&mut self, later: &[Way<'_>]) {
         let Some(later) = self.among(later) else { return };

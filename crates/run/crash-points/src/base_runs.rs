@@ -1,11 +1,11 @@
 //! Runs a scenario without faults to record its steps, and finds the reasons why trials would prove nothing.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 use std::time::Instant;
 
 use outcome::{CheckKind, CheckRecord, Conclusion};
-use plan::{Duration, Plan};
+use plan::{Duration, Plan, Reference, Signature};
 use results::crash_points::{Cell, FailedTrial, Failure, InputCheck, Load, Obstacle, Outcome, Row};
 use runner::error::CliError;
 use runner::programs::CAUSES_OF_DIFFERENCE;
@@ -60,7 +60,10 @@ enum WholeRun {
 impl Search<'_> {
     /// Runs the plans without faults. Returns `None` if the table has an obstacle instead, or a signal has arrived.
     pub(super) fn record(&mut self, executor: &mut Executor<'_>) -> Result<Option<BaseRuns>, CliError> {
-        let single = plans::without_faults(&self.runs.plan);
+        self.record_plan(executor, plans::without_faults(&self.runs.plan))
+    }
+
+    fn record_plan(&mut self, executor: &mut Executor<'_>, single: Plan) -> Result<Option<BaseRuns>, CliError> {
         let mut jobs = with_loads(single.clone());
         // The cache repeats a sample of its runs from the start, which is enough for a quick table.
         let is_repeated = !self.runs.options.filter.is_quick || executor.checkpoints.is_none();
@@ -75,6 +78,16 @@ impl Search<'_> {
         } else {
             runs[0].report.clone()
         };
+        let differences = only_differences(&runs);
+        if differences.iter().any(|signature| !single.expect.allow.contains(signature)) {
+            // Each trial would show the same differences, so they are the finding of one check.
+            self.require_check(InputCheck::Races, &jobs, &runs);
+            let gap = |signature| format!("{signature} under faults, since it is violated without any");
+            self.table.not_tried.extend(differences.iter().map(gap));
+            let mut allowing = single;
+            allowing.expect.allow.extend(differences);
+            return self.record_plan(executor, allowing);
+        }
         let table = &mut self.table;
         table.fingerprint = runs[0].report.outcome.record.fingerprint.clone();
         table.files = runs[0].report.programs.as_ref().map(|it| it.summary.files.clone()).unwrap_or_default();
@@ -157,34 +170,38 @@ impl Search<'_> {
         check: InputCheck,
     ) -> Result<(), CliError> {
         let filter = &self.runs.options.filter;
-        if !filter.has_check(check) {
+        if !filter.has_check(check) || self.table.failed_checks().any(|(failed, _)| failed == check) {
             return Ok(());
         }
         let base = &base_runs.as_written[0].plan;
-        let (plan, help) = match check {
-            InputCheck::OddInputs => (plans::with_odd_inputs(base), None),
-            InputCheck::ManyInputs => {
-                (plans::with_many_inputs(base, &self.runs.plan), Some("`max_growth` asks for this run"))
-            }
+        let plan = match check {
+            InputCheck::OddInputs => plans::with_odd_inputs(base),
+            InputCheck::ManyInputs => plans::with_many_inputs(base, &self.runs.plan),
+            InputCheck::Races => plans::with_other_schedule(base),
         };
-        let is_named = filter.check.contains(&check);
         let Some(plan) = plan else {
-            if is_named && filter.earlier.is_empty() {
+            if filter.check.contains(&check) && filter.earlier.is_empty() {
                 let reason = format!("--check {} needs `{}` in [expect]", check.slug(), check.key());
                 self.table.checks.add(CheckRecord::held(CheckKind::Sweep, check.subject()).not_checked(reason));
             }
             return Ok(());
         };
-        let cell = (other_inputs_row(&plan, check), Failure::Error);
-        let problem = format!("the scenario does not pass with {}", check.subject());
         let jobs = [(plan, Load::Single)];
-        let Some(runs) = self.run_all(executor, &jobs, check.slug())? else { return Ok(()) };
-        match self.require_pass(&jobs, &runs, cell, check.subject(), &problem, help) {
-            WholeRun::Passed if is_named => self.table.passed_checks.push(check),
-            WholeRun::Failed => self.runs.options.limits.on_failure(),
-            _ => {}
+        if let Some(runs) = self.run_all(executor, &jobs, check.slug())? {
+            self.require_check(check, &jobs, &runs);
         }
         Ok(())
+    }
+
+    /// Gives the table the result of a check that stands beside it.
+    fn require_check(&mut self, check: InputCheck, jobs: &[(Plan, Load)], runs: &[Run]) {
+        let cell = (other_inputs_row(&self.runs.plan, check), Failure::Error);
+        let problem = format!("the scenario does not pass with {}", check.subject());
+        match self.require_pass(jobs, runs, cell, check.subject().to_owned(), &problem, None) {
+            WholeRun::Passed => self.table.passed_checks.push(check),
+            WholeRun::Failed => self.runs.options.limits.on_failure(),
+            WholeRun::Known | WholeRun::Incomplete => {}
+        }
     }
 
     /// Returns `None` unless the runs pass.
@@ -310,9 +327,25 @@ impl Search<'_> {
         let runs = pool.map(&jobs.iter().enumerate().collect::<Vec<_>>(), run, || progress().step());
         progress().finish();
         self.table.wall_seconds += started.elapsed().as_secs_f64();
+        self.recording_seconds += runs.iter().flatten().map(|run| run.report.total_cpu_seconds).sum::<f64>();
         runs.iter().flatten().for_each(|run| self.warnings.merge(&AllWarnings::of(&run.report)));
         Ok(Some(runs?).filter(|runs| runs.len() == jobs.len()))
     }
+}
+
+/// The signatures of the runs that have not passed, if all are differences from the undisturbed run.
+fn only_differences(runs: &[Run]) -> BTreeSet<String> {
+    let mut signatures = BTreeSet::new();
+    for Run { report, .. } in runs.iter().filter(|run| run.directory.is_some()) {
+        let record = &report.outcome.record;
+        let own: Vec<&String> = record.violations.iter().filter(|it| !it.expected).map(|it| &it.signature).collect();
+        let is_difference = |signature: &&String| Signature(signature).begins_with(Reference::SIGNATURE);
+        if record.conclusion() != Conclusion::Fail || own.is_empty() || !own.iter().all(is_difference) {
+            return BTreeSet::new();
+        }
+        signatures.extend(own.into_iter().cloned());
+    }
+    signatures
 }
 
 /// The row of a check that has failed.

@@ -6,6 +6,7 @@ use figures::text::counted;
 use plan::Plan;
 use runner::Report;
 
+use crate::plans::SETTLE;
 use crate::runs::Trials;
 
 /// The usual length of a trial's recovery, in seconds.
@@ -13,6 +14,8 @@ const RECOVERY_SECONDS: f64 = 30.0;
 /// The cost of a trial's starts, as a multiple of the warm-up's. A third of the trials restart a program.
 const STARTS: f64 = 1.3;
 const STARTS_WITH_CHECKPOINTS: f64 = 0.15;
+/// The number of whole runs that a failed cell adds: one for each load, and a share of those that explain its finding.
+const RUNS_OF_FAILURE: f64 = 2.0;
 /// A run is put off after so many times the wall time of a run from the start with all of settle, and not before `MIN_TIME_LIMIT`.
 const TIME_LIMIT_FACTOR: f64 = 4.0;
 const MIN_TIME_LIMIT: Duration = Duration::from_secs(30);
@@ -55,6 +58,11 @@ impl Cost {
             .sum()
     }
 
+    /// The cost of a run from the start with all of settle.
+    fn of_whole_run(self) -> f64 {
+        STARTS * self.warmup + self.rate * seconds(SETTLE)
+    }
+
     /// The wall time after which a run has cost many times its estimate.
     pub fn time_limit(self, plan: &Plan) -> Duration {
         let most = 2.0 * self.warmup + self.rate * seconds(plan.phases.chaos.plus(plan.phases.settle));
@@ -95,6 +103,17 @@ impl Estimate {
         let (points, need) = (counted(cells as u64, "crash point"), if cells == 1 { "needs" } else { "need" });
         let (runs, time) = (counted(runs as u64, "run"), time(self.total));
         format!("{points} {need} {runs} and about {time} of CPU time; {remark}")
+    }
+
+    /// Describes the cost of the whole command. `used` is the time of the runs that have recorded the steps.
+    pub fn describe_quick_table(&self, cells: usize, used: f64, cost: Cost, plan: &Plan) -> String {
+        let odd_inputs = if plan.expect.odd_inputs { cost.of_whole_run() } else { 0.0 };
+        format!(
+            "with its {}, the quick table needs about {} of CPU time, and {} more for each that fails",
+            counted(cells as u64, "crash point"),
+            time(used + self.total + odd_inputs),
+            time(RUNS_OF_FAILURE * cost.of_whole_run()),
+        )
     }
 
     /// Counts a finished cell. Returns a new estimate if it differs much from the latest one, and a notable time is left.

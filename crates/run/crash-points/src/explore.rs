@@ -29,6 +29,8 @@ pub struct Search<'a> {
     /// The rows of the second round, each with the first trial that has shown its step.
     pub(super) recovery_rows: Vec<(Row, BaseRun)>,
     pub(super) cost: Cost,
+    /// The CPU time of the runs without faults so far.
+    pub(super) recording_seconds: f64,
     /// The services whose files have changed since the latest stored cell.
     pub(super) changed: Vec<String>,
     /// The failures that have been printed while the trials ran.
@@ -55,10 +57,21 @@ impl<'a> Search<'a> {
         (table.file, table.again) = (source_of(file), (options.again)(file, variant) + &seeds);
         (table.filter, table.accepted) = (options.filter.describe(), accepted.clone());
         table.is_quick = options.filter.is_quick;
+        table.has_only_checks = !options.filter.check.is_empty() && options.filter.failure.is_empty();
         table.earlier_findings = options.filter.earlier_findings(&table);
         let runs = Runs { options, file, plan, variant, count: AtomicU64::new(0), accepted };
         let (warnings, recovery_rows, cost, changed, printed_signatures) = Default::default();
-        Ok(Search { scenario, runs, table, warnings, recovery_rows, cost, changed, printed_signatures })
+        Ok(Search {
+            scenario,
+            runs,
+            table,
+            warnings,
+            recovery_rows,
+            cost,
+            recording_seconds: 0.0,
+            changed,
+            printed_signatures,
+        })
     }
 
     /// The result so far.

@@ -16,12 +16,12 @@ use crate::schedule::{OpenCell, Schedule};
 /// The cells that run together.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Stage {
-    /// The cells of a quick table, which a whole one tries before it makes its other recordings.
+    /// The likeliest cells, and those that take each peer down once.
+    Quick,
+    /// The cells that a whole table tries before it makes its other recordings.
     Likeliest,
     /// See [`selection::take_guided`](crate::selection::take_guided).
     Guided,
-    /// The cells with which a quick table takes each peer down once.
-    Outages,
     Others,
     Recoveries,
 }
@@ -29,17 +29,11 @@ pub(super) enum Stage {
 impl Stage {
     fn title(self) -> &'static str {
         match self {
-            Stage::Likeliest => "the likeliest faults",
+            Stage::Quick | Stage::Likeliest => "the likeliest faults",
             Stage::Guided => "faults that lead to new steps",
-            Stage::Outages => "an outage of each peer",
             Stage::Others => "faults at each step",
             Stage::Recoveries => "faults during a recovery",
         }
-    }
-
-    /// The end of the sentence about the expected cost.
-    fn remark(self) -> &'static str {
-        if self == Stage::Likeliest { "they are the likeliest" } else { "the likeliest come first" }
     }
 }
 
@@ -59,15 +53,19 @@ impl Search<'_> {
             open.map(|(index, it)| OpenCell { index, service: &it.service, failure: it.failure }).collect();
         self.table.reused += (trials.len() - open.len()) as u64;
 
-        let Search { runs, table, cost, changed, printed_signatures, .. } = self;
+        let Search { runs, table, cost, recording_seconds, changed, printed_signatures, .. } = self;
         let (runs, table, cost, changed, Executor { pool, checkpoints }) =
             (&*runs, &*table, &*cost, &*changed, executor);
         let cost_of = |cell: &OpenCell| cost.of_cell(&trials[cell.index], checkpoints.is_some());
         let mut estimate = Estimate::new(open.iter().map(cost_of).sum());
-        let is_short = matches!(stage, Stage::Guided | Stage::Outages);
-        if runs.options.is_verbose && runs.options.limits.may_start() && !open.is_empty() && !is_short {
+        if runs.options.is_verbose && runs.options.limits.may_start() && !open.is_empty() && stage != Stage::Guided {
             let count = open.iter().map(|cell| trials[cell.index].plans.len()).sum();
-            errln!("{}: {}", table.scenario, estimate.describe(open.len(), count, stage.remark()));
+            let sentence = match stage {
+                Stage::Quick => estimate.describe_quick_table(open.len(), *recording_seconds, *cost, &runs.plan),
+                Stage::Likeliest => estimate.describe(open.len(), count, "they are the likeliest"),
+                _ => estimate.describe(open.len(), count, "the likeliest come first"),
+            };
+            errln!("{}: {sentence}", table.scenario);
         }
         let mut progress = BatchProgress::new("crash points");
         progress.start(&format!("{}: {}", table.scenario, stage.title()), open.len() as u64);

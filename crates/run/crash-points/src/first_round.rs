@@ -34,7 +34,8 @@ impl Search<'_> {
         if shards == 1 && options.filter.step.is_empty() {
             let mut cells = self.add_rows(&base_runs);
             cells.retain(|cell| !cell.failure.uses_second_instance());
-            self.try_likeliest(executor, journal, &base_runs, cells)?;
+            let likeliest = selection::take_likeliest(&mut cells, candidate);
+            self.try_with_guided(executor, journal, &base_runs, (Stage::Likeliest, &likeliest), cells)?;
         }
         if self.has_ended_early() {
             return Ok(());
@@ -64,11 +65,10 @@ impl Search<'_> {
         let mut cells = self.add_rows(base_runs);
         // A quick table adds no second instance, and without one these failures seldom find anything.
         cells.sort_by_key(|cell| cell.failure.uses_second_instance());
-        let mut left_out = self.try_likeliest(executor, journal, base_runs, cells)?;
+        let mut chosen = selection::take_likeliest(&mut cells, candidate);
         // Only an outage shows what a service does if a peer refuses its connection.
-        let is_first_outage = |cell: &mut Trials| cell.failure == Failure::PeerDown && cell.is_first_for_peer;
-        let outages: Vec<Trials> = left_out.extract_if(.., is_first_outage).collect();
-        self.try_cells(executor, journal, base_runs, Stage::Outages, &outages)?;
+        chosen.extend(cells.extract_if(.., |cell| cell.failure == Failure::PeerDown && cell.is_first_for_peer));
+        let left_out = self.try_with_guided(executor, journal, base_runs, (Stage::Quick, &chosen), cells)?;
         self.table.left_out = left_out.len();
         for cell in left_out {
             self.table.rows[cell.row].cells.remove(&cell.failure);
@@ -87,16 +87,16 @@ impl Search<'_> {
         !self.runs.options.limits.may_start() && self.table.cells().any(|(.., cell)| cannot_pass(cell))
     }
 
-    /// Tries the first cells of each service, and then those that their results suggest. Returns the other cells.
-    fn try_likeliest<'r>(
+    /// Tries the first cells, and then those of `cells` that their results suggest. Returns the rest of `cells`.
+    fn try_with_guided<'r>(
         &mut self,
         executor: &mut Executor<'_>,
         journal: &mut Journal,
         base_runs: &BaseRuns,
+        (stage, first): (Stage, &[Trials<'_>]),
         mut cells: Vec<Trials<'r>>,
     ) -> Result<Vec<Trials<'r>>, CliError> {
-        let likeliest = selection::take_likeliest(&mut cells, candidate);
-        let with_new_work = self.try_cells(executor, journal, base_runs, Stage::Likeliest, &likeliest)?;
+        let with_new_work = self.try_cells(executor, journal, base_runs, stage, first)?;
         let guided = selection::take_guided(&mut cells, candidate, &with_new_work);
         self.try_cells(executor, journal, base_runs, Stage::Guided, &guided)?;
         Ok(cells)

@@ -1,7 +1,9 @@
 //! Derives the plans without faults, whose runs record the steps.
 
 use outcome::{CheckKind, CheckRecord, Checks};
-use plan::{Argument, Burst, Condition, Duration, Fault, FaultKind, Plan, Program, Query, Rate, Selector, Trigger};
+use plan::{
+    Argument, Burst, Condition, Duration, Fault, FaultKind, Plan, Program, Query, Rate, Reseed, Selector, Trigger,
+};
 
 /// One input each 2 s, so that a service usually finishes one before the next arrives.
 pub const RATE: Rate = Rate { count: 30, per: Duration::from_secs(60) };
@@ -21,7 +23,7 @@ const RESTART_BACKOFF: Duration = Duration::from_secs(60);
 /// The number of crashes in one outage after which further starts would only repeat the last one.
 const RESTART_LIMIT: u32 = 3;
 /// The least time that a service gets to recover. Inputs continue for half of it.
-const SETTLE: Duration = Duration::from_secs(150);
+pub const SETTLE: Duration = Duration::from_secs(150);
 /// The longest `restart` of a service that is not taken for a scheduled job.
 const MAX_RESTART_AFTER_CRASH: Duration = Duration::from_secs(3);
 /// The longest time in which a run without faults gets its inputs.
@@ -155,6 +157,14 @@ pub fn with_many_inputs(base: &Plan, scenario: &Plan) -> Option<Plan> {
     plan.callers.clone_from(&scenario.callers);
     plan.set_bursts(&[]);
     Some(with_inputs(&plan, limit + limit.div_ceil(10)))
+}
+
+/// Sends a backlog with other delays of the network and the disks. `None` unless the scenario has a comparison.
+pub fn with_other_schedule(base: &Plan) -> Option<Plan> {
+    base.reference()?;
+    let mut plan = with_backlog(base).unwrap_or_else(|| base.clone());
+    plan.reseeds.push(Reseed { at: Duration::ZERO, seed: plan.seed.wrapping_add(1), faults: true });
+    Some(plan)
 }
 
 /// Lets chaos last until the fastest source has sent so many inputs.

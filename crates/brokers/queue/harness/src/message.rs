@@ -6,6 +6,7 @@ use harness::component::input::{InputRecords, Record};
 use harness::context::RunState;
 use harness::services::excerpt;
 use host::Host;
+use plan::input::Input;
 use plan::{Plan, Producer, Publisher, Renderer};
 use trace::{Name, RecordText, Text};
 
@@ -21,6 +22,8 @@ pub struct MessageSource<'a> {
     renderer: Renderer,
     /// Replaces `renderer`, if the producer has an `Input`.
     input: Option<InputRecords>,
+    /// The producer's `Input`, whose histories may have routing keys of their own.
+    templates: Option<&'a Input>,
 }
 
 impl<'a> MessageSource<'a> {
@@ -40,6 +43,7 @@ impl<'a> MessageSource<'a> {
             state,
             renderer: producer.renderer(plan.warmup_seed(), instance),
             input: InputRecords::new(plan, producer, instance),
+            templates: producer.input.as_ref(),
         }
     }
 
@@ -67,7 +71,8 @@ impl<'a> MessageSource<'a> {
     #[inline]
     pub fn routing_key(&self, number: u64) -> String {
         let number = self.state.contents.original_of(self.node, number);
-        self.publisher.routing_key_for(self.renderer.key_number(number))
+        let own = self.templates.and_then(|input| input.history_message(number)?.1.key.clone());
+        own.unwrap_or_else(|| self.publisher.routing_key_for(self.renderer.key_number(number)))
     }
 
     /// The body, the headers and the properties of the message with this number.

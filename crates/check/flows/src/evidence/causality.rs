@@ -52,7 +52,8 @@ impl<'a> Evidence<'a> {
 
     /// Whether a step is a write that has the id of no input, and is of a kind whose bodies reach programs.
     pub fn passes_on_without_id(&self, write: &LoggedStep, comparison: &Comparison<'_>) -> bool {
-        let has_id = |item: &steps::Item| comparison.groups.keys().any(|id| self.id(id).is_in(&item.content));
+        let ids = || comparison.groups.keys().chain(&self.other_ids);
+        let has_id = |item: &steps::Item| ids().any(|id| self.id(id).is_in(&item.content));
         if write.step.role != Role::Write || write.step.items.iter().any(has_id) {
             return false;
         }

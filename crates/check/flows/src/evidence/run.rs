@@ -1,5 +1,6 @@
 //! Gathers what a run with programs knows about the work on one flow.
 
+use bytes::Bytes;
 use plan::matching::{Field, Part};
 use plan::secrets::Masker;
 use plan::{Flow, FlowEnd, FlowKey, Plan, Times};
@@ -11,8 +12,8 @@ use super::target::Target;
 use super::trail::Hop;
 use crate::collect::workers;
 use crate::history::{Activity, Calls, Connections, FaultSpan, History};
-use crate::ids::Id;
-use crate::item::{Item, Stamp};
+use crate::ids::{Id, IdReader};
+use crate::item::{End, Item, Stamp};
 
 /// A fault or the end of a process this long after a step may still explain a lost output, in nanoseconds.
 pub const AFTERMATH: u64 = 5_000_000_000;
@@ -22,6 +23,8 @@ pub struct Evidence<'a> {
     pub log: &'a Log,
     /// The names of the JSON fields that have the flow's ids.
     pub id_fields: Vec<String>,
+    /// The ids of the flow's other traffic, whose steps say nothing about its inputs.
+    pub other_ids: Vec<Bytes>,
     pub activity: &'a Activity,
     pub faults: &'a [FaultSpan],
     pub calls: &'a Calls,
@@ -42,19 +45,21 @@ pub struct Evidence<'a> {
 
 impl<'a> Evidence<'a> {
     /// Returns `None` for a plan without programs, whose runs have no steps.
-    pub fn new(plan: &'a Plan, flow: &Flow, history: &'a History, log: &'a Log) -> Option<Evidence<'a>> {
+    pub fn new(plan: &'a Plan, flow: &Flow, inputs: &End, history: &'a History, log: &'a Log) -> Option<Evidence<'a>> {
         let workers: Vec<&str> = match plan.lasting_programs().as_slice() {
             [] => return None,
             [only] => vec![only.service.as_str()],
             _ => workers(plan, flow).iter().map(|consumer| consumer.name.as_str()).collect(),
         };
         let readers = if workers.is_empty() { readers_of(&flow.from, log) } else { workers.clone() };
+        let reader = IdReader::new(flow.part(0));
         Some(Evidence {
             log,
             readers,
             connections: &history.connections,
             masker: plan.masker(),
             id_fields: (0..flow.ends().count()).filter_map(|end| id_field(flow.part(end))).collect(),
+            other_ids: inputs.other_traffic.iter().flat_map(|item| reader.ids(item).unwrap_or_default()).collect(),
             activity: &history.activity,
             faults: &history.faults,
             calls: &history.calls,

@@ -12,7 +12,7 @@ const WORK_TIME: u64 = 2_000_000_000;
 /// Finds the anomalies of a flow that is `exactly-once`. `end` is the time at which the services' work ended, and `last_work` that
 /// of the last sign of work besides the items.
 pub fn find_cases<'a>(comparison: &Comparison<'a>, end: u64, last_work: Option<u64>) -> Vec<Case<'a>> {
-    let frontier = frontier(comparison, end, last_work);
+    let is_in_work = is_in_work(comparison, end, last_work);
     let mut cases = Vec::new();
     for (id, group) in &comparison.groups {
         let case = |anomaly, item| Case::new(anomaly, id, item);
@@ -29,7 +29,7 @@ pub fn find_cases<'a>(comparison: &Comparison<'a>, end: u64, last_work: Option<u
             cases
                 .push(Case { is_stored: group.deviation.is_some() && first.location.is_row(), ..case(anomaly, first) });
         }
-        cases.extend(inputs.into_iter().map(|input| case(explain(input, frontier, end), input)));
+        cases.extend(inputs.into_iter().map(|input| case(explain(input, is_in_work(input)), input)));
     }
     cases
 }
@@ -43,24 +43,29 @@ pub fn duplicates_without_input<'a>(comparison: &Comparison<'a>) -> Vec<Case<'a>
     cases
 }
 
-/// If items still arrived at the end, the time of the latest input that certainly has an output.
-fn frontier(comparison: &Comparison<'_>, end: u64, last_work: Option<u64>) -> Option<u64> {
+/// Decides whether an input may still get its output: it was finished just before the end, or the services were at work until then and
+/// no later input has overtaken it.
+fn is_in_work(comparison: &Comparison<'_>, end: u64, last_work: Option<u64>) -> impl Fn(&Item) -> bool {
+    let is_recent = move |at: u64| at + WORK_TIME > end;
     let items = comparison.groups.values().flat_map(|group| group.inputs.iter().chain(&group.outputs));
-    let mut times = items.filter(|item| item.location.has_time()).map(|item| item.stored.at).chain(last_work);
-    if !times.any(|at| at + WORK_TIME > end) {
-        return None;
-    }
+    let is_busy =
+        items.filter(|item| item.location.has_time()).map(|item| item.stored.at).chain(last_work).any(is_recent);
     let complete = comparison.groups.values().filter(|group| group.outputs.len() >= group.required().count());
-    let latest = complete.filter_map(|group| group.required().last()).map(|input| input.stored.at).max();
-    Some(latest.unwrap_or(0))
+    let latest_with_output = complete.filter_map(|group| group.required().last()).map(|input| input.stored.at).max();
+    move |input| {
+        let is_overtaken = latest_with_output.is_some_and(|latest| input.stored.at < latest);
+        match input.progress {
+            Progress::Done(commit) if is_recent(commit.at) => true,
+            Progress::Unknown if input.location.has_time() && is_recent(input.stored.at) => true,
+            _ => is_busy && !is_overtaken,
+        }
+    }
 }
 
 /// Decides why an input has no output. A service that commits early and is still at work has not lost the input.
-fn explain(input: &Item, frontier: Option<u64>, end: u64) -> Anomaly {
+fn explain(input: &Item, is_in_work: bool) -> Anomaly {
     match input.progress {
-        Progress::Done(commit) if commit.at + WORK_TIME > end => Anomaly::Unfinished,
-        Progress::Done(_) if frontier.is_some_and(|frontier| input.stored.at >= frontier) => Anomaly::Unfinished,
-        Progress::Unknown if frontier.is_some() => Anomaly::Unfinished,
+        Progress::Done(_) | Progress::Unknown if is_in_work => Anomaly::Unfinished,
         Progress::Done(_) | Progress::Unknown => Anomaly::Missing,
         Progress::Skipped(_) => Anomaly::Skipped,
         Progress::Pending | Progress::Unread | Progress::Unsubscribed(..) => Anomaly::Unfinished,

@@ -43,10 +43,21 @@ pub struct Difference {
 ///
 /// An input without any effect is left to the flows.
 pub fn compare(reference: &Effects, run: &Effects, settings: &Reference) -> Compared {
+    compare_with_first(reference.inputs.len(), reference, run, settings)
+}
+
+/// Compares the later inputs of a run with its earlier ones, as if those were a reference with these settings.
+pub fn compare_with_itself(run: &Effects, settings: &Reference) -> Compared {
+    let sources: BTreeSet<&String> = run.inputs.iter().map(|input| &input.source).collect();
+    compare_with_first(run.inputs.len().min(settings.inputs as usize * sources.len()), run, run, settings)
+}
+
+/// Only the first `count` inputs of the reference can be the equal of another.
+fn compare_with_first(count: usize, reference: &Effects, run: &Effects, settings: &Reference) -> Compared {
     let rules = Rules::new(reference, settings);
     let expected = rules.assign(reference);
     let found = rules.assign(run);
-    let classes: Vec<_> = (0..reference.inputs.len()).map(|input| rules.class_of(reference, input)).collect();
+    let classes: Vec<_> = (0..count).map(|input| rules.class_of(reference, input)).collect();
     let is_unread =
         |place: &str| run.unread.iter().chain(&reference.unread).any(|label| place.starts_with(label.as_str()));
     let places =
@@ -82,11 +93,10 @@ pub fn compare(reference: &Effects, run: &Effects, settings: &Reference) -> Comp
             let kind = run.places.get(place).or(reference.places.get(place)).expect("one run has the place").kind;
             let matcher = Matcher { kind, may_lack_id: rules.has_returned_ids(&run.inputs[input].source), is_consumed };
             for change in matcher.changes(items_at(wanted, place), items_at(effects, place)) {
-                let place = place.to_owned();
                 compared.differences.push(Difference {
                     input,
                     id: id.clone(),
-                    place,
+                    place: place.to_owned(),
                     is_in_rows: kind == Kind::Rows,
                     change,
                 });

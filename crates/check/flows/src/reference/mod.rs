@@ -10,7 +10,7 @@ mod masked;
 mod masking;
 
 pub use self::changes::Change;
-pub use self::compare::{Compared, Difference, compare};
+pub use self::compare::{Compared, Difference, compare, compare_with_itself};
 pub use self::effects::Effects;
 #[cfg(test)]
 pub(crate) use self::effects::{Kind, Place};

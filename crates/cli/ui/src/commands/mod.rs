@@ -18,6 +18,8 @@ pub mod new;
 mod new_from;
 mod new_images;
 mod new_learn;
+mod new_learn_journal;
+mod new_learn_runs;
 mod new_secrets;
 pub mod plan;
 pub mod redact;

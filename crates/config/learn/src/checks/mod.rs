@@ -14,10 +14,10 @@ use strings::counted;
 
 use crate::document::Document;
 use crate::links::{Link, links};
-use crate::probes::Varying;
 use crate::queries::{self, Table};
 use crate::replicas::Replica;
 use crate::values::{self, Rule, Value};
+use crate::varying::Varying;
 use crate::way::{Stop, Way};
 use crate::{RunResult, counters, destinations, names};
 
@@ -32,7 +32,7 @@ pub struct Observations<'a> {
     /// The ways at the end of a longer run.
     pub later: &'a [Way<'a>],
     /// The run with aborted requests, if a link rests on a counter.
-    pub aborted: Option<&'a Inventory>,
+    pub aborted: &'a Option<Inventory>,
     pub varying: &'a Varying,
     pub replicas: &'a [Replica<'a>],
     /// The places that hold no result, each with its kind, such as `a cache`.
@@ -95,7 +95,7 @@ impl<'a> Observations<'a> {
     fn checks(&self, way: &'a Way<'a>, rejected: &Rejected) -> Vec<Check<'a>> {
         let is_usable = |link: &Link<'_>| {
             !rejected.contains_key(&link.ends[1].0.label)
-                && !self.aborted.is_some_and(|it| counters::have_diverged(link, it))
+                && !self.aborted.as_ref().is_some_and(|it| counters::have_diverged(link, it))
         };
         let with_values = |mut link: Link<'a>| {
             let label = &link.ends[1].0.label;

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
-use plan::input::HistoryMessage;
 use serde_json::Value;
 use strings::counted;
 
@@ -20,9 +19,23 @@ const ADDED_HEADERS: [&str; 6] =
     ["x-death", "x-first-death", "x-last-death", "x-delivery-count", "x-acquired-count", "odradek"];
 /// The properties of AMQP that a producer can set.
 const PROPERTIES: [&str; 6] = ["content_type", "content_encoding", "type", "reply_to", "correlation_id", "app_id"];
+/// The beginnings of the lines that `kafka-console-consumer` prints beside the records. Kafka 4.3 prints the second to standard output.
+const REMARKS: [&str; 2] = ["Processed a total of ", "Option --"];
+
+/// One message of a dump.
+#[derive(Clone, Default)]
+pub struct Recorded {
+    /// The key of a Kafka record.
+    pub key: Option<String>,
+    /// The exchange and the routing key, unless the message was sent straight to its queue.
+    pub route: Option<(String, String)>,
+    pub value: String,
+    pub headers: BTreeMap<String, String>,
+    pub properties: BTreeMap<String, String>,
+}
 
 /// The messages of a dump in their order, with literal texts. Empty if the text is no dump.
-pub fn parse(text: &str, notes: &mut Vec<String>) -> Result<Vec<HistoryMessage>, String> {
+pub fn parse(text: &str, notes: &mut Vec<String>) -> Result<Vec<Recorded>, String> {
     let lines: Vec<&str> = text.lines().filter(|line| !line.trim().is_empty()).collect();
     let values: Result<Vec<Value>, _> = serde_json::Deserializer::from_str(text).into_iter().collect();
     let have = |values: &[Value], names: [&str; 3]| {
@@ -30,20 +43,20 @@ pub fn parse(text: &str, notes: &mut Vec<String>) -> Result<Vec<HistoryMessage>,
     };
     let messages = match &values.unwrap_or_default()[..] {
         [Value::Array(messages)] if have(messages, ["payload", "payload_encoding", "routing_key"]) => {
-            of_management_api(messages, notes)?
+            of_management_api(messages)?
         }
         records if have(records, ["topic", "partition", "offset"]) => of_kcat(records)?,
         _ if let Some(records) = of_console_consumer(&lines) => records,
         [_, _, ..] => {
             let note = "the file's lines are sent together, as the body of one message. To repeat the records of a topic, write them \
-                        with `kcat -J`, or with `kafka-console-consumer --property print.key=true`";
+                        with `kcat -J`, or with `kafka-console-consumer --formatter-property print.key=true`";
             notes.push(note.to_owned());
             return Ok(Vec::new());
         }
         _ => return Ok(Vec::new()),
     };
     let count = messages.len();
-    let mut messages: Vec<HistoryMessage> = messages.into_iter().flatten().collect();
+    let mut messages: Vec<Recorded> = messages.into_iter().flatten().collect();
     if messages.is_empty() {
         return Err("no record of the dump has a value".to_owned());
     }
@@ -73,13 +86,9 @@ fn texts_of(object: &Value) -> BTreeMap<String, String> {
     entries.filter_map(|(name, value)| Some((name.clone(), text_of(value)?))).collect()
 }
 
-fn distinct(messages: &[Value], field: &str) -> Vec<String> {
-    Vec::from_iter(BTreeSet::from_iter(messages.iter().filter_map(|message| text_of(&message[field]))))
-}
-
 /// Reads the lines of `kcat -J`. A record without a value is `None`.
-fn of_kcat(records: &[Value]) -> Result<Vec<Option<HistoryMessage>>, String> {
-    let topics = distinct(records, "topic");
+fn of_kcat(records: &[Value]) -> Result<Vec<Option<Recorded>>, String> {
+    let topics = Vec::from_iter(BTreeSet::from_iter(records.iter().filter_map(|record| text_of(&record["topic"]))));
     if topics.len() > 1 {
         return Err(format!("the dump has the topics {}\nhelp: write a dump of one topic", topics.join(", ")));
     }
@@ -92,20 +101,13 @@ fn of_kcat(records: &[Value]) -> Result<Vec<Option<HistoryMessage>>, String> {
             None => texts_of(&record["headers"]),
         };
         let key = text_of(&record["key"]);
-        Some(HistoryMessage { key, value: text_of(&record["payload"])?, headers, ..HistoryMessage::default() })
+        Some(Recorded { key, value: text_of(&record["payload"])?, headers, ..Recorded::default() })
     };
     Ok(records.iter().map(message).collect())
 }
 
 /// Reads the response to `POST /api/queues/VHOST/QUEUE/get`.
-fn of_management_api(messages: &[Value], notes: &mut Vec<String>) -> Result<Vec<Option<HistoryMessage>>, String> {
-    let routing_keys = distinct(messages, "routing_key");
-    if routing_keys.len() > 1 {
-        notes.push(format!(
-            "the dump has the routing keys {}, and all its messages get the destination of --message",
-            routing_keys.join(", ")
-        ));
-    }
+fn of_management_api(messages: &[Value]) -> Result<Vec<Option<Recorded>>, String> {
     let message = |(message, number): (&Value, usize)| {
         let mut value = text_of(&message["payload"]).unwrap_or_default();
         if message["payload_encoding"] == "base64" {
@@ -121,16 +123,18 @@ fn of_management_api(messages: &[Value], notes: &mut Vec<String>) -> Result<Vec<
         }
         let mut properties = texts_of(&message["properties"]);
         properties.retain(|name, _| PROPERTIES.contains(&name.as_str()));
-        Ok(Some(HistoryMessage { key: None, value, headers: texts_of(&message["properties"]["headers"]), properties }))
+        let exchange = text_of(&message["exchange"]).filter(|exchange| !exchange.is_empty());
+        let route = exchange.zip(text_of(&message["routing_key"]));
+        Ok(Some(Recorded { key: None, route, value, headers: texts_of(&message["properties"]["headers"]), properties }))
     };
     messages.iter().zip(1..).map(message).collect()
 }
 
 /// `None` unless each line has a column before its value. Lines that begin with no position must end in JSON or XML, since a sample
 /// may be a table with tabs.
-fn of_console_consumer(lines: &[&str]) -> Option<Vec<Option<HistoryMessage>>> {
+fn of_console_consumer(lines: &[&str]) -> Option<Vec<Option<Recorded>>> {
     let is_position = |column: &&str| POSITIONS.iter().any(|beginning| column.starts_with(beginning));
-    let lines = lines.iter().filter(|line| !line.starts_with("Processed a total of "));
+    let lines = lines.iter().filter(|line| !REMARKS.iter().any(|remark| line.starts_with(remark)));
     let rows: Vec<Vec<&str>> = lines.map(|line| line.split('\t').collect()).collect();
     let has_headers = rows.iter().flatten().any(|column| *column == NO_HEADERS);
     let mut records = Vec::new();
@@ -149,14 +153,14 @@ fn of_console_consumer(lines: &[&str]) -> Option<Vec<Option<HistoryMessage>>> {
             _ => return None,
         };
         let key = (key != "null").then(|| key.to_owned());
-        let message =
-            HistoryMessage { key, value: value.to_owned(), headers: split_headers(headers), ..Default::default() };
+        let message = Recorded { key, value: value.to_owned(), headers: split_headers(headers), ..Default::default() };
         records.push((value != "null").then_some(message));
     }
     if records.is_empty() { None } else { Some(records) }
 }
 
-/// Reads `name:value,name:value`. The tool escapes nothing, so a part without a colon continues a value.
+/// Reads `name:value,name:value`. The tool escapes nothing, so a part without a colon continues a value. A header without a
+/// value is left out.
 fn split_headers(column: &str) -> BTreeMap<String, String> {
     let mut headers: Vec<(String, String)> = Vec::new();
     for part in column.split(',') {
@@ -166,5 +170,5 @@ fn split_headers(column: &str) -> BTreeMap<String, String> {
             (None, None) => {}
         }
     }
-    headers.into_iter().collect()
+    headers.into_iter().filter(|(_, value)| value != "null").collect()
 }

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use flows::IdSearch;
 use indexmap::{IndexMap, IndexSet};
-use plan::input::HistoryMessage;
 use regex_lite::{Captures, escape};
 use strings::counted;
 
+use super::dump::Recorded;
 use super::leaves::{leaves, replace_leaves};
 use super::template::with_literal_words;
 use super::unique::{BASE, OWN, Uniqueness, vary};
@@ -23,7 +23,7 @@ const MAX_MESSAGES: usize = 12;
 const KEY: &str = "";
 
 /// The messages about one thing, in their order.
-type History = Vec<HistoryMessage>;
+type History = Vec<Recorded>;
 
 /// The part of a dump that is repeated.
 #[derive(Default)]
@@ -35,7 +35,7 @@ pub struct Histories {
 }
 
 /// The first history of each kind.
-pub fn choose(messages: Vec<HistoryMessage>, notes: &mut Vec<String>) -> Histories {
+pub fn choose(messages: Vec<Recorded>, notes: &mut Vec<String>) -> Histories {
     let count = messages.len();
     let field = shared_field(&messages);
     let mut things: IndexMap<String, History> = IndexMap::new();
@@ -70,18 +70,18 @@ pub fn choose(messages: Vec<HistoryMessage>, notes: &mut Vec<String>) -> Histori
 }
 
 /// The key, and the names and texts of the values in the body.
-fn values_of(message: &HistoryMessage) -> Vec<(String, String)> {
+fn values_of(message: &Recorded) -> Vec<(String, String)> {
     let in_body = leaves(&message.value).into_iter().map(|leaf| (leaf.name, message.value[leaf.span].to_owned()));
     message.key.iter().map(|key| (KEY.to_owned(), key.clone())).chain(in_body).collect()
 }
 
-fn first_value(message: &HistoryMessage, field: &str) -> Option<String> {
+fn first_value(message: &Recorded, field: &str) -> Option<String> {
     values_of(message).into_iter().find(|(name, _)| name == field).map(|(_, text)| text)
 }
 
 /// The key or the id that all messages have and some share. Of several, the one with the most values is that of the smallest things,
 /// and then one that is named like an input's own id.
-fn shared_field(messages: &[HistoryMessage]) -> Option<String> {
+fn shared_field(messages: &[Recorded]) -> Option<String> {
     let names = values_of(messages.first()?).into_iter().map(|(name, _)| name);
     let mut best: Option<((usize, bool), String)> = None;
     for name in names.filter(|name| name == KEY || (is_id(name) && !is_key(name))) {
@@ -96,10 +96,15 @@ fn shared_field(messages: &[HistoryMessage]) -> Option<String> {
 }
 
 /// The names of a message's values, with the texts of those that say what has happened.
-fn kind_of(message: &HistoryMessage) -> BTreeSet<(String, String)> {
+fn kind_of(message: &Recorded) -> BTreeSet<(String, String)> {
     let all = values_of(message).into_iter().chain(message.headers.clone()).chain(message.properties.clone());
+    // A routing key may have an id.
+    let route =
+        message.route.iter().map(|(exchange, key)| (exchange.clone(), key.replace(|it: char| it.is_ascii_digit(), "")));
     let is_kind = |name: &str, text: &str| has_any(name, KINDS) && !text.contains(|it: char| it.is_ascii_digit());
-    all.map(|(name, text)| if is_kind(&name, &text) { (name, text) } else { (name, String::new()) }).collect()
+    all.map(|(name, text)| if is_kind(&name, &text) { (name, text) } else { (name, String::new()) })
+        .chain(route)
+        .collect()
 }
 
 /// Turns the texts into templates, in which the ids of a thing and of its messages have digits that `scenario` lacks.
@@ -129,8 +134,7 @@ fn own_ids(history: &History, id_field: Option<&str>, destination: &str) -> Inde
     let mut ids = IndexSet::from_iter(id_field.and_then(|field| first_value(&history[0], field)));
     for message in history {
         let values = values_of(message);
-        let unique =
-            HistoryMessage { value: Uniqueness::OwnIds.in_body(&message.value, destination), ..message.clone() };
+        let unique = Recorded { value: Uniqueness::OwnIds.in_body(&message.value, destination), ..message.clone() };
         ids.extend(
             values.iter().zip(values_of(&unique)).filter(|(old, new)| *old != new).map(|((_, text), _)| text.clone()),
         );
@@ -154,7 +158,7 @@ fn own_ids(history: &History, id_field: Option<&str>, destination: &str) -> Inde
 struct FreshIds(BTreeMap<String, String>);
 
 impl FreshIds {
-    fn in_message(&self, message: &HistoryMessage) -> HistoryMessage {
+    fn in_message(&self, message: &Recorded) -> Recorded {
         let in_value = |name: &str, text: &str| match self.0.get(text) {
             Some(template) if name == KEY || is_id(name) => template.clone(),
             _ => self.in_text(text),
@@ -164,8 +168,9 @@ impl FreshIds {
         };
         let short_id =
             |name: &str, text: &str| if is_id(name) || is_key(name) { self.0.get(text).cloned() } else { None };
-        HistoryMessage {
+        Recorded {
             key: message.key.as_ref().map(|key| in_value(KEY, key)),
+            route: message.route.clone(),
             value: replace_leaves(&self.in_text(&message.value), short_id),
             headers: in_all(&message.headers),
             properties: in_all(&message.properties),

@@ -12,7 +12,7 @@ use super::{ReadFile, dump, histories};
 
 /// A record or a message whose body is a template, or the messages of a dump.
 pub struct Message {
-    /// A topic, a queue, or `EXCHANGE:ROUTING_KEY`.
+    /// A topic, a queue, or `EXCHANGE:ROUTING_KEY`. With `EXCHANGE:`, the messages of a dump keep their routing keys.
     pub destination: String,
     /// The sample, or the first message of a dump.
     body: String,
@@ -54,6 +54,12 @@ impl Message {
             let content = read(path.as_ref())?;
             let messages = dump::parse(&content, &mut notes).map_err(|error| format!("{path}: {error}"))?;
             histories = histories::choose(messages, &mut notes);
+            let exchange = histories.things.iter().flatten().find_map(|message| Some(&message.route.as_ref()?.0));
+            if let Some(exchange) = exchange.filter(|_| !destination.ends_with(':')) {
+                notes.push(format!(
+                    "the dump's messages go to {destination}. To keep their routing keys, write --message '{exchange}:=@{path}'"
+                ));
+            }
             body = histories.things.first().map_or(content, |history| history[0].value.clone());
         }
         let body = body.trim().to_owned();
@@ -75,8 +81,11 @@ impl Message {
         let Message { destination, body, format, .. } = self;
         let Setting { system, delay, is_for_stomp, is_queue, .. } = *setting;
         let has_key = |name| system.keys_of("producer").any(|key| key.name == name);
+        let keeps_routes = has_key("exchange") && !is_queue && destination.ends_with(':');
+        let first_route = self.histories.things.first().and_then(|history| history[0].route.as_ref());
         let address = match destination.rsplit_once(':') {
             Some((exchange, key)) if has_key("exchange") && !is_queue => {
+                let key = first_route.filter(|_| keeps_routes).map_or(key, |(_, key)| key);
                 format!("exchange = {}\nrouting_key = {}\n", text(exchange), text(key))
             }
             _ => format!("{} = {}\n", plan::Terms::of(system).topic, text(destination)),
@@ -97,13 +106,13 @@ impl Message {
             let body = if unique::is_marked(body) { body.clone() } else { uniqueness.in_body(body, destination) };
             format!("template = {}", text(&with_literal_words(&body, &Placeholders::NAMES_WITH_KEY)))
         } else {
-            format!("histories = {}", self.histories_to_toml(setting.scenario, has_key("properties")))
+            format!("histories = {}", self.histories_to_toml(setting.scenario, has_key("properties"), keeps_routes))
         };
         format!("{address}{of_system}{format}{content}\n")
     }
 
-    /// Writes each message on a line of its own. A broker has either keys or properties.
-    fn histories_to_toml(&self, scenario: &str, has_properties: bool) -> String {
+    /// Writes each message on a line of its own. A broker without properties has keys of records.
+    fn histories_to_toml(&self, scenario: &str, has_properties: bool, keeps_routes: bool) -> String {
         let mut toml = "[\n".to_owned();
         for history in histories::with_fresh_ids(&self.histories, &self.destination, scenario) {
             toml += "    [\n";
@@ -111,6 +120,8 @@ impl Message {
                 let mut table = InlineTable::new();
                 if !has_properties {
                     table.extend(message.key.map(|key| ("key", key)));
+                } else if keeps_routes {
+                    table.extend(message.route.map(|(_, key)| ("key", key)));
                 }
                 table.insert("value", message.value.into());
                 if !message.headers.is_empty() {

@@ -125,7 +125,7 @@ impl Table {
         &mut trial.expect("the place is of this table").violations[place.violation]
     }
 
-    /// Finds the findings from the cells: the new ones first, and among those the ones of flows.
+    /// Finds the findings from the cells: the new ones first, and among those the losses and wrong results.
     pub fn group(&mut self) {
         for Row { service, cells, .. } in &mut self.rows {
             for cell in cells.values_mut() {
@@ -140,7 +140,14 @@ impl Table {
             named.chunk_by(|one, next| one.0 == next.0).map(|it| self.finding(it)).collect();
         findings.sort_by_key(|it| {
             let member = self.member(it.places[0]);
-            (it.accepted.is_some(), self.needs_no_fault(it), !member.violation.is_of_flow(), Reverse(it.outcome))
+            let is_minor = !it.outcome.is_loss_or_wrong_result();
+            (
+                it.accepted.is_some(),
+                is_minor,
+                self.needs_no_fault(it),
+                !member.violation.is_of_flow(),
+                Reverse(it.outcome),
+            )
         });
         self.findings = findings;
     }

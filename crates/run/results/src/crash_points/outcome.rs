@@ -58,6 +58,11 @@ impl Outcome {
         }
     }
 
+    /// Whether data is gone or wrong, so that no restart repairs the harm.
+    pub fn is_loss_or_wrong_result(self) -> bool {
+        matches!(self, Outcome::Lost | Outcome::Wrong | Outcome::Twice | Outcome::Differs)
+    }
+
     /// Classifies a run. `before` has the flows of the run without the fault, since a service may write several outputs for an
     /// input, or drop some on purpose.
     pub fn of(record: &RunRecord, before: &[FlowRecord]) -> Outcome {

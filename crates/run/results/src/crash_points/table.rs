@@ -48,9 +48,12 @@ pub struct Table {
     /// The number of cells that a quick table lacks. Those that need a restart or a second instance are unknown, and not counted.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub left_out: usize,
-    /// The checks without faults that `--check` or `--failed` has selected, and that have passed.
+    /// The checks without faults that have passed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub passed_checks: Vec<super::InputCheck>,
+    /// Whether checks were selected by name, and no crash point.
+    #[serde(default, rename = "only_checks", skip_serializing_if = "std::ops::Not::not")]
+    pub has_only_checks: bool,
     /// The things that were not tried and have no cell, one sentence each.
     pub not_tried: Vec<String>,
     /// The steps that only a recovery has shown, each as `SERVICE: STEP`.
@@ -305,13 +308,17 @@ impl Table {
 
     /// Counts the cells that have a result, as in `6 of 12 crash points`.
     pub fn describe_tried(&self) -> String {
-        let tried = self.cells().filter(|(.., cell)| cell.was_tried()).count();
-        if tried < self.cells().count() { format!("{tried} of {}", self.describe_all()) } else { self.describe_all() }
+        let tried = self.crash_points().filter(|(.., cell)| cell.was_tried()).count();
+        if tried < self.crash_points().count() {
+            format!("{tried} of {}", self.describe_all())
+        } else {
+            self.describe_all()
+        }
     }
 
     fn describe_all(&self) -> String {
         let noun = if self.filter.is_empty() || self.is_quick { "crash point" } else { "selected crash point" };
-        figures::text::counted(self.cells().count() as u64, noun)
+        figures::text::counted(self.crash_points().count() as u64, noun)
     }
 
     /// The verdict with its reason.
@@ -332,8 +339,11 @@ impl Table {
             }
             Some(check) if check.kind == CheckKind::Sweep => check.reason.clone(),
             Some(check) => format!("{}: {}", check.name(), check.describe_result()),
-            None if self.cells().next().is_none() => {
-                let subjects: Vec<String> = self.passed_checks.iter().map(|check| check.subject()).collect();
+            None if self.crash_points().next().is_none() && known > 0 => {
+                format!("no new finding without a fault{others}")
+            }
+            None if self.crash_points().next().is_none() => {
+                let subjects: Vec<&str> = self.passed_checks.iter().map(|check| check.subject()).collect();
                 format!("the flows hold with {}{others}", subjects.join(" and with "))
             }
             None if known > 0 => format!("no new finding at {shard}{}{others}{limit}", self.describe_tried()),
@@ -357,12 +367,8 @@ impl Table {
 
     /// Checks that no cell failed, and that each of the first round has a result.
     fn check_cells(&self, reason: &str) -> CheckRecord {
-        let failed = |outcome: Outcome| {
-            let count = self.cells().filter(|(.., cell)| cell.outcome == outcome && cell.has_new_failure()).count();
-            if count > 0 { Some(format!("{count} {}", outcome.label().to_uppercase())) } else { None }
-        };
-        let failures = Outcome::FAILURES.map(failed);
-        let (failures, tried) = (failures.into_iter().flatten().collect::<Vec<_>>().join(", "), self.describe_tried());
+        let tried = self.describe_tried();
+        let count = self.crash_points().count();
         let in_first_round =
             |outcome| self.cells().filter(|(row, _, cell)| row.after.is_none() && cell.outcome == outcome).count();
         let check = CheckRecord::held(CELLS.0, CELLS.1);
@@ -370,26 +376,15 @@ impl Table {
         {
             Some((obstacle, reason)) if obstacle.incomplete => check.not_checked(reason),
             Some((_, reason)) => check.failed(reason),
-            None if !failures.is_empty() => {
-                let count = self.cells().filter(|(.., cell)| cell.has_new_failure()).count();
-                let verb = if count == 1 { "fails" } else { "fail" };
-                let all = self.cells().count();
-                let not_tried = all - self.cells().filter(|(.., cell)| cell.was_tried()).count();
-                let rest = match not_tried {
-                    0 => String::new(),
-                    1 => ", and 1 was not tried".to_owned(),
-                    _ => format!(", and {not_tried} were not tried"),
-                };
-                check.failed(format!("{count} of {} {verb} ({failures}){rest}", self.describe_all()))
-            }
+            None if let Some(reason) = self.describe_failures() => check.failed(reason),
             None if let Some(reason) = self.describe_inexact_cells() => check.not_checked(reason),
             None if in_first_round(Outcome::NotTried) > self.left_to_other_shards => {
                 check.not_checked(format!("only {tried} were tried: {reason}"))
             }
             None if in_first_round(Outcome::NotReached) > 0 => check.not_checked(format!("only {tried} have a result")),
-            None if self.cells().count() == 0 && !self.passed_checks.is_empty() => check,
-            None if self.cells().count() == 0 => check.not_checked(format!("no crash point matches {}", self.filter)),
-            None if self.cells().count() == self.left_to_other_shards => {
+            None if count == 0 && self.has_only_checks && self.describe_checks().is_some() => check,
+            None if count == 0 => check.not_checked(format!("no crash point matches {}", self.filter)),
+            None if count == self.left_to_other_shards => {
                 check.not_checked("no crash point was tried; use fewer shards")
             }
             None => check,
@@ -400,6 +395,31 @@ impl Table {
         check
     }
 
+    /// Counts the crash points and names the checks that have a new failure, if any has.
+    fn describe_failures(&self) -> Option<String> {
+        let failed: Vec<&Cell> =
+            self.crash_points().map(|(.., cell)| cell).filter(|cell| cell.has_new_failure()).collect();
+        let mut clauses = Vec::new();
+        if !failed.is_empty() {
+            let with_count = |outcome: Outcome| match failed.iter().filter(|cell| cell.outcome == outcome).count() {
+                0 => None,
+                count => Some(format!("{count} {}", outcome.label().to_uppercase())),
+            };
+            let outcomes: Vec<String> = Outcome::FAILURES.into_iter().filter_map(with_count).collect();
+            let verb = if failed.len() == 1 { "fails" } else { "fail" };
+            let rest = match self.crash_points().filter(|(.., cell)| !cell.was_tried()).count() {
+                0 => String::new(),
+                1 => ", and 1 was not tried".to_owned(),
+                not_tried => format!(", and {not_tried} were not tried"),
+            };
+            clauses.push(format!("{} of {} {verb} ({}){rest}", failed.len(), self.describe_all(), outcomes.join(", ")));
+        }
+        for (check, cell) in self.failed_checks().filter(|(_, cell)| cell.has_new_failure()) {
+            clauses.push(format!("the check {} fails ({})", check.slug(), cell.label()));
+        }
+        if clauses.is_empty() { None } else { Some(clauses.join("; ")) }
+    }
+
     /// Says which permissions could hide a new bug, if a cell depends on one.
     fn describe_inexact_cells(&self) -> Option<String> {
         let cells: Vec<&Cell> = self.cells().map(|(.., cell)| cell).filter(|cell| cell.is_inexact()).collect();
@@ -408,11 +428,13 @@ impl Table {
         }
         let violations = cells.iter().flat_map(|cell| cell.trials()).flat_map(|trial| &trial.violations);
         let permissions: BTreeSet<String> = violations.flat_map(|it| &it.inexact).map(Inexact::describe).collect();
+        let place = match self.crash_points().filter(|(.., cell)| cell.is_inexact()).count() {
+            0 => "in a check without a fault".to_owned(),
+            count => format!("at {count} of {}", self.describe_all()),
+        };
         Some(format!(
-            "{} could hide a new bug at {} of {}. If what happens there is intended, record it with `odradek accept`",
+            "{} could hide a new bug {place}. If what happens there is intended, record it with `odradek accept`",
             Vec::from_iter(permissions).join(" and "),
-            cells.len(),
-            self.describe_all()
         ))
     }
 

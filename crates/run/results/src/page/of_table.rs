@@ -13,6 +13,8 @@ impl Page {
     pub fn of_table(table: &Table) -> Page {
         let obstacle = table.obstacle.iter().flat_map(|it| it.details.iter().cloned());
         let not_tried = table.describe_not_tried().into_iter().map(|it| format!("not tried: {it}"));
+        let rows: Vec<&Row> = table.rows.iter().filter(|row| InputCheck::of_row(row).is_none()).collect();
+        let warnings = table.warnings.iter().map(|it| format!("warning: {it}"));
         Page {
             figures: Vec::new(),
             title: format!("{}, seed {}: crash points", table.scenario, table.seed),
@@ -25,8 +27,8 @@ impl Page {
             entries: table.findings.iter().map(|finding| entry(table, finding)).collect(),
             fixed: table.fixed.clone(),
             columns: COLUMNS.iter().map(|column| column.header.join(" ").trim().to_owned()).collect(),
-            rows: (0..table.rows.len()).map(|index| grid_row(&table.rows[index], table.rows[..index].last())).collect(),
-            notes: obstacle.chain(not_tried).chain(table.warnings.iter().map(|it| format!("warning: {it}"))).collect(),
+            rows: (0..rows.len()).map(|index| grid_row(rows[index], rows[..index].last().copied())).collect(),
+            notes: obstacle.chain(table.describe_checks()).chain(not_tried).chain(warnings).collect(),
         }
     }
 }
@@ -72,7 +74,10 @@ fn entry(table: &Table, finding: &Finding) -> Entry {
     entry.label = finding.outcome.label().to_uppercase();
     entry.is_known = Some(finding.accepted.is_some());
     entry.accepted.clone_from(&finding.accepted);
-    (entry.count, entry.example) = (counted(finding.cells.len() as u64, "crash point"), describe(&members[0]));
+    let at_steps: BTreeSet<String> =
+        members.iter().filter(|member| InputCheck::of_row(member.row).is_none()).map(Member::cell).collect();
+    entry.count = if at_steps.is_empty() { "no fault".into() } else { counted(at_steps.len() as u64, "crash point") };
+    entry.example = describe(&members[0]);
     entry.file.clone_from(&table.file);
     let others: sorted::Set<&str> = members.iter().map(|it| it.violation.signature.as_str()).collect();
     entry.other_signatures = others.into_iter().filter(|it| *it != violation.signature).map(str::to_owned).collect();

@@ -171,6 +171,7 @@ impl Run {
 
     fn evidence<'a>(&'a self, calls: &'a Calls) -> Evidence<'a> {
         Evidence {
+            other_ids: Vec::new(),
             log: &self.log,
             id_fields: vec!["id".into()],
             activity: &self.activity,

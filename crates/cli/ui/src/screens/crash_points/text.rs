@@ -5,7 +5,7 @@ use std::path::Path;
 use anstyle::{AnsiColor, Style};
 use figures::text::counted;
 use outcome::{CheckKind, CheckResult};
-use results::crash_points::{CELLS, COLUMNS, Obstacle, Outcome, Table};
+use results::crash_points::{CELLS, COLUMNS, InputCheck, Obstacle, Outcome, Row, Table};
 use results::page::{GridRow, Page, Tone};
 use runner::resume::describe_reuse;
 use runner::shell_quote;
@@ -32,8 +32,11 @@ pub fn screen(table: &Table, program: &str, folders: &[&Path], is_verbose: bool)
     match &table.obstacle {
         Some(obstacle) => add_obstacle(&mut screen, obstacle, program),
         None => {
-            add_grid(&page.rows, &mut screen);
-            screen.blank();
+            if !page.rows.is_empty() {
+                add_grid(&page.rows, &mut screen);
+                screen.blank();
+            }
+            table.describe_checks().iter().for_each(|line| screen.paragraph(Style::new(), "", line));
             add_legend(table, &mut screen);
             add_checks(table, &mut screen);
             finding::add_all(&mut screen, &page, program, is_verbose);
@@ -57,7 +60,7 @@ pub fn snapshot(table: &Table) -> String {
     screen.line(Style::new(), &format!("{}{title_end}", table.scenario));
     screen.blank();
     if table.is_quick {
-        for (row, _) in rows.iter().zip(&table.rows).filter(|(_, row)| !row.is_whole_run) {
+        for (row, _) in rows.iter().zip(grid_rows(table)).filter(|(_, row)| !row.is_whole_run) {
             row.heading.iter().for_each(|heading| screen.line(Style::new(), heading));
             screen.line(Style::new(), &format!("  {}", row.name));
         }
@@ -66,6 +69,11 @@ pub fn snapshot(table: &Table) -> String {
     }
     missing_checks(&table.checks).for_each(|line| screen.line(Style::new(), &line));
     screen.render(false)
+}
+
+/// The rows without those of the checks beside the table.
+fn grid_rows(table: &Table) -> impl Iterator<Item = &Row> {
+    table.rows.iter().filter(|row| InputCheck::of_row(row).is_none())
 }
 
 /// Adds the checks that did not hold, and that neither a cell nor the verdict shows.
@@ -116,7 +124,7 @@ fn add_grid(rows: &[GridRow], screen: &mut Screen) {
 
 fn add_legend(table: &Table, screen: &mut Screen) {
     let shown =
-        || table.rows.iter().flat_map(|row| COLUMNS.iter().map(|column| column.worst(row).map(|(_, cell)| cell)));
+        || grid_rows(table).flat_map(|row| COLUMNS.iter().map(|column| column.worst(row).map(|(_, cell)| cell)));
     let is_permitted = |outcome| shown().flatten().any(|cell| cell.outcome == outcome && cell.failed.is_none());
     let dash =
         if table.filter.is_empty() { "-: does not apply to this step." } else { "-: not selected, or does not apply." };

@@ -88,3 +88,30 @@ fn a_dump_of_several_topics_or_with_a_binary_or_cut_body_is_refused() {
         assert!(message(&dump).is_err_and(|error| error.contains(phrase)), "{dump}");
     }
 }
+
+#[test]
+fn the_real_outputs_of_kcat_and_the_console_consumer_give_the_same_histories() {
+    let of_kcat = keys(System::Kafka, include_str!("dumps/kcat-1.7.1.jsonl"));
+    assert!(
+        of_kcat.contains("headers = { __TypeId__ = Order, tags = a,b }") && of_kcat.contains("type: paid"),
+        "{of_kcat}"
+    );
+    assert_eq!(keys(System::Kafka, include_str!("dumps/console-consumer-4.3.2-all.txt")), of_kcat);
+    let without_headers = keys(System::Kafka, include_str!("dumps/console-consumer-4.3.2-keys.txt"));
+    assert_eq!(without_headers.matches("{ key = o-7310{n}, value = {order_id: o-7310{n}").count(), 3);
+}
+
+#[test]
+fn a_real_response_of_rabbitmq_keeps_its_routing_keys_if_it_is_sent_to_an_exchange() {
+    let read = |_: &std::path::Path| Ok(include_str!("dumps/rabbitmq-management.json").to_owned());
+    let keys = |value| {
+        let message = Message::parse(value, None, &read).unwrap();
+        let keys = message.keys(&Setting { system: System::RabbitMq, ..Setting::default() }, Uniqueness::None);
+        (keys.replace(['"', '\''], ""), message.notes.concat())
+    };
+    let (to_exchange, _) = keys("shop:=@dump");
+    assert!(to_exchange.starts_with("exchange = shop\nrouting_key = order.created\n"), "{to_exchange}");
+    assert!(to_exchange.contains("{ key = order.paid, value = {order_id: o-7310{n}}"), "{to_exchange}");
+    let (to_queue, notes) = keys("orders=@dump");
+    assert!(!to_queue.contains("order.paid") && notes.contains("--message 'shop:=@dump'"), "{to_queue}{notes}");
+}
