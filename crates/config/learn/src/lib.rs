@@ -69,9 +69,7 @@ pub trait Runner {
     fn run(&mut self, purpose: &str, plan: &Plan) -> Result<RunResult, String>;
 
     /// Gets the scenario with its inputs and without new checks, once an input has been followed. Learning can continue from that text.
-    fn on_followed(&mut self, _text: &str) -> Result<(), String> {
-        Ok(())
-    }
+    fn on_followed(&mut self, _text: String) {}
 }
 
 /// The parts of a run's report that learning needs.
@@ -163,7 +161,7 @@ pub fn learn(
     document.notes.extend_from_slice(notes);
     let followed = follow::follow_inputs(&document, sample, &start, runner)
         .map_err(|error| notes.iter().fold(error, |error, note| format!("{error}\nnote: {note}")))?;
-    runner.on_followed(&followed.document.text())?;
+    runner.on_followed(followed.document.text());
     let plan = &followed.plan;
     let inventory = &followed.run.inventory;
 

@@ -173,6 +173,9 @@ fn an_input_that_the_service_had_not_reached_is_unfinished_and_not_missing() {
     assert_eq!(anomalies(input("b", 20, Progress::Unknown), 11), ["missing"]);
     let skipped = example(Times::AtLeastOnce, &[done("a", 10), done("b", 20)], &[output("b", 99)]);
     assert_eq!(skipped.anomalies(), ["missing"], "a later input has its output");
+    let without_commits = [input("a", 10, Progress::Unknown), input("b", 20, Progress::Unknown)];
+    let overtaken = example(Times::AtLeastOnce, &without_commits, &[output("b", 99)]);
+    assert_eq!(overtaken.anomalies(), ["missing"], "a busy service without known commits has left it behind");
 }
 
 #[test]

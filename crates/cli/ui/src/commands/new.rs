@@ -31,11 +31,7 @@ pub fn new(arguments: &New) -> Result<Status, CliError> {
         return new_learn::complete(arguments, &path, None, sample.as_ref());
     } else if (arguments.learn || !arguments.from.is_empty()) && path.symlink_metadata().is_ok() {
         // No question is asked and no run is made in vain.
-        let other = if arguments.learn {
-            ", or leave out --from and --command to complete that file. If it has its input, leave out the sample too"
-        } else {
-            ""
-        };
+        let other = if arguments.learn { ", or leave out --from and --command to complete that file" } else { "" };
         return Err(CliError::input(format!(
             "error: {} exists already\nhelp: choose another name{other}",
             path.display()

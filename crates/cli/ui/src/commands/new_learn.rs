@@ -10,7 +10,7 @@ use runner::error::CliError;
 use runner::files::output as files;
 use runner::{Checkpoints, Status, shell_quote};
 
-use super::new_learn_runs::{OnFollowed, Runs};
+use super::new_learn_runs::Runs;
 use super::new_secrets::Referring;
 use crate::arguments::New;
 use crate::arguments::command_line::program;
@@ -59,13 +59,13 @@ pub(super) fn complete(
     // The paths in the scenario lead through its folder.
     let folder = files::folder_of(path);
     std::fs::create_dir_all(folder).map_err(|error| CliError::file(folder, "create", &error))?;
-    let mut new_file = NewFile { arguments, path, written: None };
-    let on_followed: OnFollowed =
-        &mut |followed| if text.is_some() { new_file.write(followed).map(drop) } else { Ok(()) };
     // A new scenario has its stubs already.
     let stubs = if text.is_some() { &[] } else { &arguments.stub[..] };
-    let result = learn_with_runs(arguments, path, (&original, stubs), sample, on_followed);
-    if result.is_err() && new_file.written.is_some() {
+    let mut followed = None;
+    let result = learn_with_runs(arguments, path, (&original, stubs), sample, &mut followed);
+    // A program that lists its folder would notice a file that is written between two runs.
+    if let Some(followed) = followed.filter(|_| result.is_err() && text.is_some()) {
+        super::new::create_scenario(arguments, path, &learn::compact(&followed))?;
         let path = shell_quote(&path.display().to_string());
         errln!(
             "note: wrote {path} with its input and without checks. To continue, run: {} new {path} --learn",
@@ -74,7 +74,7 @@ pub(super) fn complete(
     }
     let (learned, offer) = result?;
     if text.is_some() {
-        new_file.write(&learned.text)?.print_note();
+        super::new::create_scenario(arguments, path, &learn::compact(&learned.text))?;
     } else {
         let scenario = Referring::completed(&original, learned.text.clone(), path);
         // The user's own file keeps its order, and its lines if they are wide already.
@@ -86,19 +86,20 @@ pub(super) fn complete(
     Ok(if learned.findings.is_empty() { Status::Good } else { Status::Failed })
 }
 
-/// Completes a text with its further stubs. Also returns the options for the stubs that the programs seem to need.
+/// Completes a text with its further stubs. Also returns the options for the stubs that the programs seem to need. `followed` gets
+/// the scenario once an input has been followed.
 fn learn_with_runs(
     New { writes, header, property, .. }: &New,
     path: &Path,
     (text, stubs): (&str, &[learn::Stub]),
     sample: Option<&Sample>,
-    on_followed: OnFollowed<'_>,
+    followed: &mut Option<String>,
 ) -> Result<(Learned, String), CliError> {
     let additions = Additions { destinations: writes.clone(), headers: header.clone(), properties: property.clone() };
     Checkpoints::scope(true, |checkpoints| {
         // Learning passes nothing, and a sample would cost as much as the boots that are saved.
         checkpoints.inspect(|it| it.omit_samples());
-        let mut runs = Runs::new(path, checkpoints, on_followed);
+        let mut runs = Runs::new(path, checkpoints, followed);
         let learned = runs
             .resolve(text, 1)
             .and_then(|_| learn::add_stubs(text, stubs))
@@ -114,26 +115,6 @@ fn learn_with_runs(
         }
         Err(runs.error.unwrap_or_else(|| CliError::input(message)))
     })
-}
-
-/// A new scenario's file. It is first written once an input has been followed, so that even SIGKILL leaves it.
-struct NewFile<'a> {
-    arguments: &'a New,
-    path: &'a Path,
-    written: Option<String>,
-}
-
-impl NewFile<'_> {
-    fn write(&mut self, text: &str) -> Result<Referring, CliError> {
-        let scenario = Referring::new(learn::compact(text), self.path, &self.arguments.var);
-        let text = with_short_lines(&scenario.text);
-        match &self.written {
-            None => super::new::create(self.path, &text)?,
-            Some(earlier) => replace_unchanged(self.path, earlier.as_bytes(), &text)?,
-        }
-        self.written = Some(text);
-        Ok(scenario)
-    }
 }
 
 /// Replaces a scenario in its own encoding, unless it no longer has the content `original`.

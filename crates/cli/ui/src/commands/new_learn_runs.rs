@@ -24,14 +24,12 @@ const RUNS: &str = "runs/learn";
 /// The expected CPU time from which the estimate gets a line of its own, in seconds.
 const NOTABLE_SECONDS: f64 = 15.0;
 
-/// Gets the scenario once an input has been followed.
-pub(super) type OnFollowed<'a> = &'a mut dyn FnMut(&str) -> Result<(), CliError>;
-
 pub(super) struct Runs<'a> {
     path: &'a Path,
     worker: Worker,
     checkpoints: Option<&'a Checkpoints>,
-    on_followed: OnFollowed<'a>,
+    /// The scenario once an input has been followed.
+    followed: &'a mut Option<String>,
     /// `None` before the first run, whose plan names the folder.
     journal: Option<Journal>,
     /// An error that has an exit status of its own.
@@ -45,12 +43,12 @@ pub(super) struct Runs<'a> {
 }
 
 impl<'a> Runs<'a> {
-    pub fn new(path: &'a Path, checkpoints: Option<&'a Checkpoints>, on_followed: OnFollowed<'a>) -> Runs<'a> {
+    pub fn new(path: &'a Path, checkpoints: Option<&'a Checkpoints>, followed: &'a mut Option<String>) -> Runs<'a> {
         Runs {
             path,
             worker: Worker::default(),
             checkpoints,
-            on_followed,
+            followed,
             journal: None,
             error: None,
             stubs: BTreeSet::new(),
@@ -151,8 +149,8 @@ impl Runner for Runs<'_> {
         Ok(finished.result)
     }
 
-    fn on_followed(&mut self, text: &str) -> Result<(), String> {
-        (self.on_followed)(text).map_err(|error| self.error.insert(error).to_string())
+    fn on_followed(&mut self, text: String) {
+        *self.followed = Some(text);
     }
 }
 

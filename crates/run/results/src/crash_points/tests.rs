@@ -243,3 +243,23 @@ fn a_finding_that_was_accepted_under_another_name_is_new_even_if_a_stored_table_
     renamed["cause"]["former_name"] = old["cause"]["name"].clone();
     assert_eq!(new_findings(&table(&[(Failure::Error, vec![renamed])], &accepted)), ["billing/missing/offsetfetch"]);
 }
+
+#[test]
+fn a_wrong_result_of_a_check_precedes_a_stuck_service_and_is_no_crash_point() {
+    let with_outcome = |mistake: &str, outcome: &str| {
+        let mut violation = violation(FLOW, mistake, "publish", "o-1");
+        violation["outcome"] = outcome.into();
+        violation
+    };
+    let mut all = table(&[(Failure::KillBefore, vec![with_outcome("hangs", "stuck")])], &[]);
+    let row = table(&[(Failure::Error, vec![with_outcome("races", "differs")])], &[]).rows.remove(0);
+    all.rows.push(Row { step: InputCheck::Races.step(), is_whole_run: true, ..row });
+    all.conclude("");
+    assert_eq!(Vec::from_iter(all.findings.iter().map(|it| it.outcome)), [Outcome::Differs, Outcome::Stuck]);
+    assert!(
+        all.verdict_line().contains("1 of 1 crash point fails (1 LOST); the check races fails"),
+        "{}",
+        all.verdict_line()
+    );
+    assert_eq!(crate::page::Page::of_table(&all).rows.len(), 1);
+}
