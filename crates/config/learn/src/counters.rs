@@ -28,8 +28,7 @@ pub fn move_apart(plan: &Plan, ways: &[Way<'_>], runner: &mut dyn Runner) -> Res
 /// Whether the last input of the run with aborts has another number at each end. A service that has not recovered proves nothing.
 pub fn have_diverged(link: &Link<'_>, aborted: &Inventory) -> bool {
     let [from, to] = link.ends.map(|(stop, reader)| {
-        let place = aborted.places.iter().find(|it| (&it.name, &it.kind) == (&stop.place.name, &stop.place.kind));
-        let ids = place.into_iter().flat_map(|place| &place.entries).flat_map(|entry| reader.read(entry));
+        let ids = aborted.entries_at(stop.place).iter().flat_map(|entry| reader.read(entry));
         ids.filter_map(|id| id.parse::<u64>().ok()).collect::<std::collections::BTreeSet<u64>>()
     });
     link.id.is_counter() && to.len() + INPUTS_AFTER_ABORTS / 2 > from.len() && from.last() != to.last()

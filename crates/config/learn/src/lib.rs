@@ -19,11 +19,13 @@ mod links;
 mod mutations;
 mod names;
 mod observe;
+mod places;
 mod plans;
 mod queries;
 mod replicas;
 pub mod samples;
 mod start;
+mod stop;
 mod stubs;
 mod table_cost;
 #[cfg(test)]

@@ -8,8 +8,9 @@ use plan::{Flow, Times};
 
 use crate::ids::{self, Id, Reader, common_value};
 use crate::names::{has_any, is_id, leaf};
+use crate::stop::Stop;
 use crate::varying::Varying;
-use crate::way::{Stop, Way};
+use crate::way::Way;
 
 const MAX_KIND_BYTES: usize = 100;
 
@@ -68,13 +69,13 @@ pub fn links<'a>(way: &'a Way<'a>, varying: &Varying, is_usable: &dyn Fn(&Link<'
         let rank = |link: &Link<'_>| (closeness(way, link.ends[0].0, to), link.ends[0].0.count() == Some(1));
         let Some(link) = starts.filter_map(new).max_by_key(rank) else { continue };
         // A message comes again after a failure, but a request need not. Its earlier effect must then not stay alone.
-        let is_from_request = std::ptr::eq(link.ends[0].0, source) && source.place.kind == PlaceKind::Facts;
+        let is_from_request = way.begins_at(link.ends[0].0) && source.place.kind == PlaceKind::Facts;
         let earlier = reached.rev().find(|from| is_from_request && obliges(from, to));
         let secondary = earlier.and_then(new).map(|link| Link { is_secondary: true, ..link });
         let mut own: Vec<Link> =
             kinds(way, to, varying).into_iter().map(|kind| Link { kind, ..link.clone() }).collect();
         if let Some(order) = kept_order(way, to) {
-            if std::ptr::eq(link.ends[0].0, source) {
+            if way.begins_at(link.ends[0].0) {
                 own.iter_mut().for_each(|link| link.order = Some(order));
             } else {
                 own.extend(new(source).map(|link| Link { order: Some(order), is_secondary: true, ..link }));
@@ -165,7 +166,7 @@ fn closeness(way: &Way<'_>, from: &Stop<'_>, to: &Stop<'_>) -> u8 {
         true if to.has_rows() => 0,
         true => 1 + u8::from(from.write.map(|step| &step.service) == writer),
         false if is_read => 2,
-        false => u8::from(std::ptr::eq(from, &way.stops[0])),
+        false => u8::from(way.begins_at(from)),
     }
 }
 
@@ -204,7 +205,7 @@ impl<'a> Link<'a> {
 
     /// Whether the link is that of [`Link::to_responses`].
     pub fn is_to_responses(&self) -> bool {
-        std::ptr::eq(self.ends[0].0, self.ends[1].0)
+        self.ends[0].0.place == self.ends[1].0.place
     }
 
     /// The outputs of each input at a stop like the link's destination.
@@ -246,7 +247,7 @@ impl<'a> Link<'a> {
         let by = by_to_toml(&input.to_toml(), output);
         let is_once = self.times() == Times::ExactlyOnce;
         let identifies = self.has_identity();
-        let per = match (&from.place.kind, std::ptr::eq(from, &way.stops[0])) {
+        let per = match (&from.place.kind, way.begins_at(from)) {
             // Without an id from its client, a service cannot recognise a repeated request.
             (PlaceKind::Facts, _) if is_once && (!identifies || self.id.field.starts_with("response")) => {
                 "per = \"request\"\n"

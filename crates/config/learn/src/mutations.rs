@@ -9,8 +9,8 @@ use crate::checks::{Checks, Observations};
 use crate::gaps::Gaps;
 use crate::ids::{common_value, is_time};
 use crate::links::Link;
+use crate::stop::Stop;
 use crate::values::{initial_row, is_circumstance, written_fields};
-use crate::way::Stop;
 
 /// The index of the input whose effects are changed. The first may have further ones.
 const INPUT: usize = 1;
@@ -44,11 +44,7 @@ pub fn add_unnoticed(gaps: &mut Gaps, plan: &Plan, checks: &Checks<'_>, observed
                 changes.push(format!("a repeated {noun}"));
             }
         }
-        let has_total = |field: &str| {
-            ways.iter()
-                .flat_map(|way| &way.totals)
-                .any(|total| std::ptr::eq(total.place, to.place) && total.field == field)
-        };
+        let has_total = |field: &str| ways.iter().any(|way| way.has_total(to.place, field));
         let may_differ = |field: &&str| {
             let is_harmless = is_circumstance(field) || common_value(&own, field).is_some_and(|value| is_time(value));
             let is_checked = has_total(field) || (is_compared && varying.of_field(&to.label, field).is_none());

@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use flows::inventory::{Inventory, Place, PlaceKind};
 
 use crate::ids::{self, common_value, is_time};
+use crate::places::{exclusion, writes_rows};
 use crate::totals::is_column;
 use crate::values::is_circumstance;
-use crate::way::{Way, exclusion, writes_rows};
+use crate::way::Way;
 
 /// A table whose rows end with the values of another's.
 pub struct Replica<'a> {
@@ -24,9 +25,8 @@ pub struct Replica<'a> {
 pub fn find<'a>(way: &Way<'a>, run: &'a Inventory, later: &Inventory) -> Vec<Replica<'a>> {
     let mut tables: Vec<(usize, &Place)> = Vec::new();
     for place in run.places.iter().filter(|place| matches!(place.kind, PlaceKind::Rows(..))) {
-        let is_stop = way.stops.iter().any(|stop| std::ptr::eq(stop.place, place));
         if let Some(first_write) = way.steps.iter().position(|step| writes_rows(step, place))
-            && !is_stop
+            && way.stop_at(place).is_none()
             && exclusion(place).is_none()
         {
             tables.push((first_write, place));
@@ -34,11 +34,10 @@ pub fn find<'a>(way: &Way<'a>, run: &'a Inventory, later: &Inventory) -> Vec<Rep
     }
     tables.sort_by_key(|(first_write, _)| *first_write);
 
-    let in_later =
-        |place: &Place| later.places.iter().find(|other| (&other.name, &other.kind) == (&place.name, &place.kind));
+    let in_later = |place: &Place| later.places.iter().find(|other| *other == place);
     let mut replicas = Vec::new();
     for (index, (_, copy)) in tables.iter().enumerate() {
-        if way.totals.iter().any(|total| std::ptr::eq(total.place, *copy)) {
+        if way.totals.iter().any(|total| total.place == *copy) {
             continue;
         }
         let Some(mut replica) = tables[..index].iter().find_map(|(_, source)| Replica::of(source, copy)) else {

@@ -8,7 +8,9 @@ use plan::write::text;
 
 use crate::ids::{self, Id, Reader, common_value, is_time};
 use crate::names::{BOOKKEEPING, has_any, is_id, leaf};
-use crate::way::{Stop, Way, exclusion};
+use crate::places::exclusion;
+use crate::stop::Stop;
+use crate::way::Way;
 
 /// The field that has the name of a hash's field, in the rows of a single hash of Redis.
 pub const HASH_FIELD: &str = ".key";
@@ -89,9 +91,8 @@ impl<'a> Total<'a> {
     /// Whether the same formula holds in the way of another run.
     pub fn is_in(&self, way: &Way<'_>) -> bool {
         let is_same = |other: &Total<'_>| {
-            (&other.place.name, &other.place.kind, other.field, other.hash_field)
-                == (&self.place.name, &self.place.kind, self.field, self.hash_field)
-                && other.formula == self.formula
+            (other.place, other.field, other.hash_field, other.formula)
+                == (self.place, self.field, self.hash_field, self.formula)
         };
         way.totals.iter().any(is_same)
     }
@@ -122,8 +123,7 @@ pub fn add_totals<'a>(ways: &mut [Way<'a>], before: &'a Inventory, after: &'a In
         return;
     }
     for place in &after.places {
-        let is_same = |other: &&Place| (&other.name, &other.kind) == (&place.name, &place.kind);
-        let initial = before.places.iter().find(is_same).map_or(&[][..], |place| &place.entries);
+        let initial = before.entries_at(place);
         if may_have_totals(way, place, initial) {
             let totals = totals_at(way, place, initial);
             way.totals.extend(totals);
@@ -133,7 +133,7 @@ pub fn add_totals<'a>(ways: &mut [Way<'a>], before: &'a Inventory, after: &'a In
 
 /// A table has totals if it has no row for each input. A message may have a running total.
 fn may_have_totals(way: &Way<'_>, place: &Place, initial: &[Entry]) -> bool {
-    let stop = way.stops[1..].iter().find(|stop| std::ptr::eq(stop.place, place));
+    let stop = way.stops[1..].iter().find(|stop| stop.place == place);
     match &place.kind {
         PlaceKind::Rows(_, table) => {
             // A counter that expires after a day still counts.

@@ -11,9 +11,11 @@ use crate::checks::Observations;
 use crate::gaps::Gaps;
 use crate::ids::{self, is_time};
 use crate::names::{BOOKKEEPING, has_any, is_id};
+use crate::places::{exclusion, label, writes_rows};
+use crate::stop::Stop;
 use crate::totals::Total;
 use crate::values::is_circumstance;
-use crate::way::{Stop, Way, exclusion, label, writes_rows};
+use crate::way::{Way, exclusion_of, stop_at};
 use crate::{RunResult, indented};
 
 /// Adds the places that were written since the first input and are not covered, and the writes that have left nothing at any place.
@@ -27,22 +29,19 @@ pub fn add_places(
     let Observations { ways, varying, before, later, .. } = observed;
     let start = plan.phases.chaos_starts().nanos();
     let writes = Vec::from_iter(inventory.steps.iter().filter(|step| step.role == Role::Write && step.at >= start));
-    let is_covered =
-        |place: &&Place| ways.iter().map(|way| &way.stops[0].place).chain(covered).any(|it| std::ptr::eq(*it, *place));
+    let is_covered = |place: &&Place| covered.contains(place) || ways.iter().any(|way| way.stops[0].place == *place);
     for place in inventory.places.iter().filter(|place| !is_covered(place)) {
         let label = label(plan, place);
-        let stop = ways.iter().flat_map(|way| &way.stops).find(|stop| std::ptr::eq(stop.place, place));
+        let stop = stop_at(ways, place);
         let Some(reason) = reason_for(place, stop, start, &writes) else { continue };
-        let exclusion = stop.map_or(exclusion(place), |stop| stop.exclusion);
+        let exclusion = exclusion_of(ways, place);
         // A reference has the places without a result in its `except`. Keys that expire and have an input's id are markers or copies.
         let expires = stop.is_some() && matches!(&place.kind, PlaceKind::Rows(_, table) if table.expires);
         if varying.is_compared(&label) || expires || (exclusion.is_some() && !varying.places.is_empty()) {
             continue;
         }
-        let is_same = |other: &&Place| (&other.name, &other.kind) == (&place.name, &place.kind);
         let has_rows = matches!(place.kind, PlaceKind::Rows(..));
-        let is_written_without_inputs =
-            !has_rows && before.places.iter().filter(is_same).any(|it| !it.entries.is_empty());
+        let is_written_without_inputs = !has_rows && !before.entries_at(place).is_empty();
         let is_harmless = exclusion.is_some()
             || place.entries.is_empty()
             || is_written_without_inputs
@@ -52,7 +51,7 @@ pub fn add_places(
     }
     gaps.unchecked.extend(traceless_writes(plan, inventory, &writes));
     let pairs = later.iter().filter_map(|later| Some((later.among(ways)?, later)));
-    for stop in pairs.flat_map(|(way, later)| later.stops.iter().filter(|stop| way.stop_like(stop).is_none())) {
+    for stop in pairs.flat_map(|(way, later)| later.stops.iter().filter(|stop| way.stop_at(stop.place).is_none())) {
         let list = if stop.exclusion.is_some() { &mut gaps.unchecked } else { &mut gaps.undecided };
         list.insert(format!("{}: the inputs arrive there only after a timer", stop.label));
     }
@@ -76,7 +75,7 @@ pub fn add_values_beside_totals(gaps: &mut Gaps, plan: &Plan, Observations { way
                 *field == "value" || is_id(field) || is_circumstance(field) || last.iter().any(|value| is_time(value));
             !is_harmless
                 && last != values(initial.clone().collect(), field)
-                && !totals().any(|total| std::ptr::eq(total.place, place) && is_read(total))
+                && !totals().any(|total| total.place == place && is_read(total))
         };
         let fields: Vec<&str> = ids::fields(&place.entries).into_iter().filter(is_open).map(String::as_str).collect();
         if !fields.is_empty() {
@@ -112,26 +111,17 @@ fn written(plan: &Plan, ways: &[Way<'_>], inventory: &Inventory) -> Vec<String> 
     let start = plan.phases.chaos_starts().nanos();
     let writes = Vec::from_iter(inventory.steps.iter().filter(|step| step.role == Role::Write && step.at >= start));
     let describe = |place: &Place| {
-        let stop = ways.iter().flat_map(|way| &way.stops).find(|stop| std::ptr::eq(stop.place, place));
+        let stop = stop_at(ways, place);
         Some(format!("{}: {}", label(plan, place), reason_for(place, stop, start, &writes)?))
     };
-    let places =
-        inventory.places.iter().filter(|place| ways.iter().all(|way| !std::ptr::eq(way.stops[0].place, *place)));
+    let places = inventory.places.iter().filter(|place| ways.iter().all(|way| way.stops[0].place != *place));
     places.filter_map(describe).chain(traceless_writes(plan, inventory, &writes)).collect()
 }
 
 /// Whether a place that no way reaches has got an item for each input, so that other unique values may lead there.
 pub fn has_unreached_place(way: &Way<'_>, before: &Inventory, after: &Inventory) -> bool {
-    let initial = |place: &Place| {
-        before
-            .places
-            .iter()
-            .find(|it| (&it.name, &it.kind) == (&place.name, &place.kind))
-            .map_or(0, |it| it.entries.len())
-    };
-    let mut filled =
-        after.places.iter().filter(|it| exclusion(it).is_none() && it.entries.len() == initial(it) + way.input_count());
-    filled.any(|place| way.stops.iter().all(|stop| !std::ptr::eq(stop.place, place)))
+    let is_filled = |place: &Place| place.entries.len() == before.entries_at(place).len() + way.input_count();
+    after.places.iter().any(|place| exclusion(place).is_none() && is_filled(place) && way.stop_at(place).is_none())
 }
 
 /// Warns of each request that failed for every input, such as one for a table that does not exist.
@@ -172,11 +162,7 @@ pub fn failed_acknowledgements(steps: &[ProgramStep]) -> Vec<String> {
 pub fn unchecked_readers(plan: &Plan, ways: &[Way<'_>], covered: &[&Place], errors: &[String]) -> Vec<String> {
     let stops = || ways.iter().flat_map(|way| way.stops.iter().map(move |stop| (way, stop)));
     let is_checked = |way: &Way<'_>, service: &str| {
-        let first_writes = way
-            .stops
-            .iter()
-            .filter(|stop| covered.iter().any(|it| std::ptr::eq(*it, stop.place)))
-            .filter_map(|stop| stop.write);
+        let first_writes = way.stops.iter().filter(|stop| covered.contains(&stop.place)).filter_map(|stop| stop.write);
         let of_rows = way.steps.iter().filter(|step| covered.iter().any(|place| writes_rows(step, place)));
         // A write to a file is no step.
         let is_own_file = |place: &&Place| plan.program(service).is_some_and(|it| it.files.contains_key(&place.name));

@@ -9,9 +9,11 @@ use steps::StepName;
 use crate::ids::{self, common_value, is_time};
 use crate::links::Link;
 use crate::names::{BOOKKEEPING, has_any, leaf};
+use crate::places::writes_rows;
+use crate::stop::Stop;
 use crate::totals::rounded;
 use crate::varying::{Dependence, Varying};
-use crate::way::{Stop, Way, writes_rows};
+use crate::way::Way;
 
 /// The number of a flow's fields that are checked.
 const MAX_VALUES: usize = 16;
@@ -103,7 +105,7 @@ pub fn derive<'a>(way: &Way<'a>, link: &Link<'a>, later: Option<&Way<'a>>, befor
     let [(from, _), (to, reader)] = link.ends;
     let value = |field: &'a str| {
         let first = Sample { way, link, from, to, before, field }.rule()?;
-        let stops = later.and_then(|later| Some((later, later.stop_like(from)?, later.stop_like(to)?)));
+        let stops = later.and_then(|later| Some((later, later.stop_at(from.place)?, later.stop_at(to.place)?)));
         let Some((way, from, to)) = stops else { return Some(Value { field, rule: first }) };
         let rule = match (first, Sample { way, link, from, to, before, field }.rule()?) {
             (first, second) if first == second => first,
@@ -127,10 +129,10 @@ pub fn kept_in_repeats<'a>(way: &Way<'a>, link: &Link<'a>, varying: &Varying, be
     if to.has_rows() || link.is_secondary || link.is_to_responses() || !is_single {
         return Vec::new();
     }
-    let has_total =
-        |field: &str| way.totals.iter().any(|total| std::ptr::eq(total.place, to.place) && total.field == field);
     let is_kept = |field: &&str| {
-        varying.of_field(&to.label, field) == Some(Dependence::Order) && !has_total(field) && !is_circumstance(field)
+        varying.of_field(&to.label, field) == Some(Dependence::Order)
+            && !way.has_total(to.place, field)
+            && !is_circumstance(field)
     };
     written_fields(link, before).into_iter().filter(is_kept).map(|field| Value { field, rule: Rule::Same }).collect()
 }

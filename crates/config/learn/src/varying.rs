@@ -180,7 +180,7 @@ mod tests {
         let input =
             |number| json!({ "source": "shop", "fields": { "id": format!("o-{number}") }, "is_accepted": true });
         let item = |number: usize| json!({ "id": format!("o-{number}"), "result": values[number] });
-        let place = json!({ "kind": "Messages", "items": ([0, 1, 2, 3].map(item)), "is_consumed": false });
+        let place = json!({ "kind": "Messages", "items": ([0, 1, 2, 3].map(item)), "finished": [] });
         let effects = json!({ "inputs": ([0, 1, 2, 3].map(input)), "places": { "queue done": place }, "unread": [] });
         serde_json::from_value(effects).unwrap()
     }

@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 
 use flows::inventory::{Entry, Inventory, Place, PlaceKind, ProgramStep};
-use plan::{FlowEnd, Plan, ServerPreset};
+use plan::{Plan, ServerPreset};
 use steps::Role;
 
 use crate::ids::{self, Id, Reader};
-use crate::names::has_any;
+use crate::places::{LOG, exclusion, label, preset, writes_rows};
 use crate::plans::INTERVAL;
+use crate::stop::Stop;
 use crate::totals::Total;
 
 /// The number of inputs below which equal values may be a coincidence.
@@ -28,87 +29,48 @@ pub struct Way<'a> {
     pub steps: &'a [ProgramStep],
 }
 
-/// The [exclusion](Stop::exclusion) of a place whose name is that of a log.
-const LOG: &str = "a log";
-
-/// One place of a way.
-pub struct Stop<'a> {
-    pub place: &'a Place,
-    pub label: String,
-    /// The entries of each input.
-    pub entries: Vec<Vec<&'a Entry>>,
-    /// The reader for each of the way's ids that the place has.
-    pub readers: Vec<Option<Reader>>,
-    /// The step that brought the first input here.
-    pub write: Option<&'a ProgramStep>,
-    /// The reason why the place is no destination, such as `an outbox`.
-    pub exclusion: Option<&'static str>,
+/// The stop of any way at a place.
+pub fn stop_at<'w, 'a>(ways: &'w [Way<'a>], place: &Place) -> Option<&'w Stop<'a>> {
+    ways.iter().find_map(|way| way.stop_at(place))
 }
 
-/// Names a place for a reader.
-pub fn label(plan: &Plan, place: &Place) -> String {
-    match &place.kind {
-        PlaceKind::Messages => plan.describe_end(&FlowEnd::Messages(place.name.clone())),
-        PlaceKind::Facts => plan.describe_end(&FlowEnd::Facts(place.name.clone())),
-        PlaceKind::Rows(server, _) => format!("{server}.{}", place.name),
-    }
-}
-
-/// The product that has a place with rows.
-pub fn preset(plan: &Plan, place: &Place) -> Option<ServerPreset> {
-    let PlaceKind::Rows(server, _) = &place.kind else { return None };
-    plan.servers.iter().find(|it| it.name == *server)?.preset
-}
-
-/// Whether a step writes to a place with rows. A script of Redis names its keys only in its content, and so may a bulk request.
-pub fn writes_rows(step: &ProgramStep, place: &Place) -> bool {
-    let name = place.name.split('*').next().unwrap_or_default().to_lowercase();
-    let is_named = |word: &str| {
-        word.rsplit('.').next() == name.rsplit('.').next()
-            || (place.name.contains([':', '*']) && name.starts_with(word.trim_end_matches('*')))
-    };
-    let names_in_content = step.name.verb().starts_with("EVAL") || step.name.verb() == "bulk";
-    matches!(&place.kind, PlaceKind::Rows(server, _) if *server == step.peer)
-        && step.role == Role::Write
-        && (step.name.object().is_some_and(|object| is_named(&object.to_lowercase()))
-            || (names_in_content && step.content.to_lowercase().contains(&name)))
-}
-
-/// The reason why the name or the kind of a place makes it no destination.
-pub fn exclusion(place: &Place) -> Option<&'static str> {
-    match &place.kind {
-        PlaceKind::Facts => None,
-        PlaceKind::Messages if has_any(&place.name, "changelog repartition") => {
-            Some("an internal topic of a stream processor")
-        }
-        PlaceKind::Messages if has_any(&place.name, "dlq dlt dlx dead") => Some("a place for dead letters"),
-        PlaceKind::Messages if steps::labels::stable_name(&place.name).contains('*') => Some("temporary"),
-        PlaceKind::Rows(..) if has_any(&place.name, "outbox") => Some("an outbox"),
-        PlaceKind::Rows(_, table) if table.expires || has_any(&place.name, "cache cached lock") => Some("a cache"),
-        _ => has_any(&place.name, "log logging audit metric trace").then_some(LOG),
-    }
+/// The reason why a place is no destination. A way that stops there knows more than the place's name does.
+pub fn exclusion_of(ways: &[Way<'_>], place: &Place) -> Option<&'static str> {
+    stop_at(ways, place).map_or(exclusion(place), |stop| stop.exclusion)
 }
 
 /// The places that hold no result, by their labels, each with its kind.
 pub fn exclusions(plan: &Plan, ways: &[Way<'_>], inventory: &Inventory) -> BTreeMap<String, &'static str> {
     let mut exclusions = BTreeMap::new();
     for place in inventory.places.iter().filter(|place| !place.entries.is_empty()) {
-        let stop = ways.iter().flat_map(|way| &way.stops).find(|stop| std::ptr::eq(stop.place, place));
-        let has_total = ways.iter().flat_map(|way| &way.totals).any(|total| std::ptr::eq(total.place, place));
-        if let Some(kind) = stop.map_or(exclusion(place), |stop| stop.exclusion)
-            && !has_total
-        {
-            // The comparison knows a generated queue by the stable part of its name.
-            let label = label(plan, place);
-            let label = if place.kind == PlaceKind::Messages {
-                label.replace(&place.name, &steps::labels::stable_name(&place.name))
-            } else {
-                label
-            };
-            exclusions.insert(label, kind);
+        let Some(kind) = exclusion_of(ways, place) else { continue };
+        if ways.iter().any(|way| way.totals.iter().any(|total| total.place == place)) {
+            continue;
         }
+        let mut label = label(plan, place);
+        // The comparison knows a generated queue by the stable part of its name.
+        if place.kind == PlaceKind::Messages {
+            label = label.replace(&place.name, &steps::labels::stable_name(&place.name));
+        }
+        exclusions.insert(label, kind);
     }
     exclusions
+}
+
+/// Each caller and producer with the place of its inputs.
+fn sources<'p, 'a>(plan: &'p Plan, inventory: &'a Inventory) -> Vec<(&'p String, &'a Place)> {
+    let mut sources = Vec::new();
+    for caller in &plan.callers {
+        let has_requests = |place: &&Place| place.kind == PlaceKind::Facts && place.name == caller.fact;
+        sources.extend(inventory.places.iter().find(has_requests).map(|place| (&caller.name, place)));
+    }
+    for producer in &plan.producers {
+        // An exchange may route the inputs to several queues.
+        let with_first_input = |place| Some((sent_by(&producer.name, place).next()?.at, place));
+        let first = inventory.places.iter().filter_map(with_first_input).min_by_key(|(at, _)| *at);
+        sources.extend(first.map(|(_, place)| (&producer.name, place)));
+    }
+    sources
 }
 
 fn sent_by<'a>(producer: &str, place: &'a Place) -> impl Iterator<Item = &'a Entry> {
@@ -128,66 +90,36 @@ fn by_thing<'a>(messages: impl Iterator<Item = &'a Entry>) -> Vec<Vec<&'a Entry>
     inputs
 }
 
-impl Stop<'_> {
-    /// The number of the place's items that belong to no input of this way.
-    pub fn other_traffic(&self) -> usize {
-        let is_own = |entry: &Entry| self.entries.iter().flatten().any(|own| std::ptr::eq(*own, entry));
-        self.place.entries.iter().filter(|entry| !is_own(entry)).count()
-    }
-
-    pub fn has_rows(&self) -> bool {
-        matches!(self.place.kind, PlaceKind::Rows(..))
-    }
-
-    /// The number of entries that each input has, unless it varies.
-    pub fn count(&self) -> Option<usize> {
-        Some(self.entries[0].len()).filter(|count| self.entries.iter().all(|it| it.len() == *count))
-    }
-
-    /// The time at which the first input arrived. A row that a trigger or a procedure has written comes last.
-    fn time(&self) -> u64 {
-        if self.has_rows() { self.write.map_or(u64::MAX, |step| step.at) } else { self.entries[0][0].at }
-    }
-}
-
 impl<'a> Way<'a> {
     /// The way of each caller and producer whose inputs were accepted.
     pub fn all(plan: &Plan, inventory: &'a Inventory) -> Vec<Way<'a>> {
         let start = plan.phases.chaos_starts().nanos();
-        let of_kind = |kind| inventory.places.iter().filter(move |place| place.kind == kind);
-        let callers =
-            plan.callers.iter().map(|it| (&it.name, of_kind(PlaceKind::Facts).find(|place| place.name == it.fact)));
-        // An exchange may route the inputs to several queues.
-        let first_input = |name: &str| {
-            let times = of_kind(PlaceKind::Messages).filter_map(|place| Some((sent_by(name, place).next()?.at, place)));
-            times.min_by_key(|(at, _)| *at).map(|(_, place)| place)
-        };
-        let producers = plan.producers.iter().map(|producer| (&producer.name, first_input(&producer.name)));
-        let sources = Vec::from_iter(callers.chain(producers).filter_map(|(name, place)| Some((name, place?))));
-        let others = Vec::from_iter(
-            inventory.places.iter().filter(|place| !sources.iter().any(|it| std::ptr::eq(it.1, *place))),
-        );
-        let steps = &inventory.steps[inventory.steps.partition_point(|step| step.at < start)..];
-        let has_partitions = crate::destinations::has_topics(plan);
-        let follow = |(name, place): (&String, &'a Place)| {
+        let sources = sources(plan, inventory);
+        let is_source = |place: &Place| sources.iter().any(|(_, source)| *source == place);
+        let others: Vec<&Place> = inventory.places.iter().filter(|place| !is_source(place)).collect();
+        let mut ways = Vec::new();
+        for &(name, place) in &sources {
             let inputs = match place.kind {
                 PlaceKind::Messages => by_thing(sent_by(name, place)),
-                _ => place.entries.iter().filter(|it| it.at >= start).map(|it| vec![it]).collect(),
+                _ => place.entries.iter().filter(|request| request.at >= start).map(|request| vec![request]).collect(),
             };
+            if inputs.len() < MIN_INPUTS {
+                continue;
+            }
             let mut way = Way {
                 source: name.clone(),
                 stops: Vec::new(),
                 ids: Vec::new(),
                 totals: Vec::new(),
-                has_partitions,
-                steps,
+                has_partitions: crate::destinations::has_topics(plan),
+                steps: &inventory.steps[inventory.steps.partition_point(|step| step.at < start)..],
             };
-            way.add_stop(plan, place, Some(inputs).filter(|it| it.len() >= MIN_INPUTS)?);
+            way.add_stop(plan, place, inputs);
             way.follow(plan, others.clone());
             way.exclude(plan);
-            Some(way)
-        };
-        sources.into_iter().filter_map(follow).collect()
+            ways.push(way);
+        }
+        ways
     }
 
     fn add_stop(&mut self, plan: &Plan, place: &'a Place, entries: Vec<Vec<&'a Entry>>) {
@@ -260,13 +192,24 @@ impl<'a> Way<'a> {
         }
         // An application that keeps nothing else exists to write its log.
         if self.stops[1..].iter().all(|it| it.exclusion.is_some() || it.place.kind == PlaceKind::Messages) {
-            self.stops.iter_mut().for_each(|stop| _ = stop.exclusion.take_if(|it| *it == LOG));
+            for stop in &mut self.stops {
+                stop.exclusion.take_if(|kind| *kind == LOG);
+            }
         }
     }
 
-    /// The stop at the same place as one of another run.
-    pub fn stop_like(&self, other: &Stop<'_>) -> Option<&Stop<'a>> {
-        self.stops.iter().find(|stop| (&stop.place.name, &stop.place.kind) == (&other.place.name, &other.place.kind))
+    /// The stop at a place, which may be that of another run.
+    pub fn stop_at(&self, place: &Place) -> Option<&Stop<'a>> {
+        self.stops.iter().find(|stop| stop.place == place)
+    }
+
+    /// Whether a stop has the inputs themselves.
+    pub fn begins_at(&self, stop: &Stop<'_>) -> bool {
+        self.stops[0].place == stop.place
+    }
+
+    pub fn has_total(&self, place: &Place, field: &str) -> bool {
+        self.totals.iter().any(|total| total.place == place && total.field == field)
     }
 
     /// The same way among those of another run.
@@ -277,7 +220,7 @@ impl<'a> Way<'a> {
     /// Whether the same way in another run has the same places and totals.
     pub fn is_like(&self, other: &Way<'_>) -> bool {
         self.stops.len() == other.stops.len()
-            && self.stops.iter().all(|stop| other.stop_like(stop).is_some())
+            && self.stops.iter().all(|stop| other.stop_at(stop.place).is_some())
             && self.totals.iter().all(|total| total.is_in(other))
     }
 
@@ -285,8 +228,10 @@ impl<'a> Way<'a> {
     pub fn confirm(&mut self, later: &[Way<'_>]) {
         let Some(later) = self.among(later) else { return };
         self.totals.retain(|total| total.is_in(later));
-        let has_left = |stop: &&mut Stop<'_>| stop.has_rows() && later.stop_like(stop).is_none();
-        self.stops[1..].iter_mut().filter(has_left).for_each(|stop| _ = stop.exclusion.get_or_insert("temporary"));
+        let has_left = |stop: &&mut Stop<'_>| stop.has_rows() && later.stop_at(stop.place).is_none();
+        for stop in self.stops[1..].iter_mut().filter(has_left) {
+            stop.exclusion.get_or_insert("temporary");
+        }
     }
 
     /// The service of each delivery from a topic or queue.

@@ -48,7 +48,7 @@ pub struct Inventory {
     pub unreached: Vec<Unreached>,
 }
 
-/// A possible end of a flow.
+/// A possible end of a flow. A place equals the same one in another run, whatever their items.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Place {
     /// The name of the topic, queue, fact, table or collection, or a pattern of Redis keys.
@@ -57,6 +57,12 @@ pub struct Place {
     pub kind: PlaceKind,
     /// The items, oldest first.
     pub entries: Vec<Entry>,
+}
+
+impl PartialEq for Place {
+    fn eq(&self, other: &Place) -> bool {
+        self.name == other.name && self.kind == other.kind
+    }
 }
 
 /// The kind of a [`Place`].
@@ -88,6 +94,11 @@ pub struct ProgramStep {
 }
 
 impl Inventory {
+    /// The items that this run has at a place of another. Empty if it lacks the place.
+    pub fn entries_at(&self, place: &Place) -> &[Entry] {
+        self.places.iter().find(|own| *own == place).map_or(&[], |own| &own.entries)
+    }
+
     /// Adds a place, or notes that it is too large.
     pub fn add(&mut self, name: String, kind: PlaceKind, entries: impl ExactSizeIterator<Item = Entry>) {
         if entries.len() > MAX_ITEMS {

@@ -35,7 +35,7 @@ pub struct Matcher {
     pub kind: Kind,
     /// Whether the input's id may be unknown, since the service returns it in a response that may have been lost.
     pub may_lack_id: bool,
-    /// Whether readers have finished every message at the place, so that a further one may be a retry.
+    /// Whether readers have finished every message of the input at the place, so that a further one may be a retry.
     pub is_consumed: bool,
 }
 

@@ -84,15 +84,16 @@ fn compare_with_first(count: usize, reference: &Effects, run: &Effects, settings
         let id = rules.id_of(run, input).map(|(name, value)| (name.clone(), value.clone())).unwrap_or_default();
         for place in BTreeSet::from_iter(wanted.items.keys().chain(effects.items.keys()).copied()) {
             let is_shared = wanted.shared_places.contains(place) || effects.shared_places.contains(place);
-            let is_consumed = run.places.get(place).is_some_and(|place| place.is_consumed);
-            // Programs write to such a topic or queue only after a failure, and have read everything.
-            let has_only_retries = is_consumed && !reference.places.contains_key(place);
+            let items = items_at(effects, place);
+            let is_consumed = !items.is_empty() && items.iter().all(|item| item.is_finished);
+            // Inputs get to such a topic or queue only after a failure, and this one has been read again. Other traffic may be there too.
+            let has_only_retries = is_consumed && !compared.places.contains(place);
             if is_shared || has_only_retries || is_unread(place) || !rules.compares_place(place) {
                 continue;
             }
             let kind = run.places.get(place).or(reference.places.get(place)).expect("one run has the place").kind;
             let matcher = Matcher { kind, may_lack_id: rules.has_returned_ids(&run.inputs[input].source), is_consumed };
-            for change in matcher.changes(items_at(wanted, place), items_at(effects, place)) {
+            for change in matcher.changes(items_at(wanted, place), items) {
                 compared.differences.push(Difference {
                     input,
                     id: id.clone(),

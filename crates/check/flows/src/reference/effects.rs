@@ -29,8 +29,8 @@ pub struct Effects {
 pub struct Place {
     pub kind: Kind,
     pub items: Vec<FlatFields>,
-    /// Whether a reader has finished every message.
-    pub is_consumed: bool,
+    /// The indexes of the messages that a reader has finished.
+    pub finished: BTreeSet<usize>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -89,14 +89,16 @@ impl Effects {
                 self.add_unread(label.clone());
             }
             let place = self.place(&label, Kind::Messages);
+            let first = place.items.len();
             place.add(&collect::decoded(run, &message.item));
-            place.is_consumed &= message.is_finished;
+            if message.is_finished {
+                place.finished.extend(first..place.items.len());
+            }
         }
     }
 
     fn place(&mut self, label: &str, kind: Kind) -> &mut Place {
-        let is_consumed = kind == Kind::Messages;
-        self.places.entry(label.to_owned()).or_insert(Place { kind, items: Vec::new(), is_consumed })
+        self.places.entry(label.to_owned()).or_insert(Place { kind, items: Vec::new(), finished: BTreeSet::new() })
     }
 }
 

@@ -47,6 +47,8 @@ pub struct InputEffects<'a> {
 pub struct Masked<'a> {
     pub original: &'a FlatFields,
     pub fields: MaskedFields,
+    /// Whether the item is a message that a reader has finished.
+    pub is_finished: bool,
 }
 
 /// An item with its place and its inputs.
@@ -54,6 +56,7 @@ struct Owned<'a> {
     place: &'a str,
     fields: &'a FlatFields,
     inputs: BTreeSet<usize>,
+    is_finished: bool,
 }
 
 impl<'a> Rules<'a> {
@@ -149,7 +152,11 @@ impl<'a> Rules<'a> {
             let named = original.iter().map(|(name, value)| (mask(name).to_string(), value));
             let compared = named.filter(|(name, _)| self.compares_field(item.place, name));
             let fields = compared.map(|(name, value)| (name, mask(value))).collect();
-            inputs[input].items.entry(item.place).or_default().push(Masked { original, fields });
+            inputs[input].items.entry(item.place).or_default().push(Masked {
+                original,
+                fields,
+                is_finished: item.is_finished,
+            });
         }
         Assigned { owners, inputs }
     }
@@ -198,7 +205,10 @@ impl<'a> Rules<'a> {
     fn owned_items<'e>(&self, effects: &'e Effects, owners: &Owners) -> Vec<Owned<'e>> {
         let mut items = Vec::new();
         for (label, place) in effects.places.iter().filter(|(label, _)| !self.except.contains(label)) {
-            items.extend(place.items.iter().map(|fields| Owned { place: label, fields, inputs: owners.of(fields) }));
+            for (index, fields) in place.items.iter().enumerate() {
+                let is_finished = place.finished.contains(&index);
+                items.push(Owned { place: label, fields, inputs: owners.of(fields), is_finished });
+            }
         }
         items
     }

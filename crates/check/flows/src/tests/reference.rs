@@ -24,8 +24,12 @@ fn run(seed: u32, usual: &[(&str, &str)], changed: &[(&str, &str)]) -> Effects {
         });
         for (label, item) in if number == 1 { changed } else { usual } {
             let kind = if label.starts_with("db.") { Kind::Rows } else { Kind::Requests };
-            let empty = Place { kind, items: Vec::new(), is_consumed: label.contains("wait") };
-            effects.places.entry((*label).to_owned()).or_insert(empty).items.push(fill(item));
+            let empty = Place { kind, items: Vec::new(), finished: Default::default() };
+            let place = effects.places.entry((*label).to_owned()).or_insert(empty);
+            if label.contains("wait") && !item.contains("unread") {
+                place.finished.insert(place.items.len());
+            }
+            place.items.push(fill(item));
         }
     }
     effects
@@ -153,4 +157,12 @@ fn with_except_words_only_those_words_hide_a_field_or_a_place() {
         compare(&run(1, &usual, &usual), &run(2, &usual, &changed), &settings).differences.len()
     };
     assert_eq!([count(None), count(Some(&[])), count(Some(&["attempts"]))], [0, 3, 2]);
+}
+
+#[test]
+fn a_finished_retry_is_no_difference_even_if_its_queue_has_other_traffic() {
+    let ping = ("wait", "{'ping':'unread'}");
+    assert_eq!(differences(&[ROW, ping], &[ROW, ping, ("wait", "{'id':'ID'}")], &[]), [""; 0]);
+    let parked = ("wait", "{'id':'ID','state':'unread'}");
+    assert_eq!(differences(&[ROW, ping], &[ROW, ping, parked], &[]).len(), 1);
 }

@@ -6,8 +6,9 @@ use strings::counted;
 
 use super::{Check, Checks, Stage, Subject};
 use crate::names::leaf;
+use crate::stop::Stop;
 use crate::values::{Rule, Value};
-use crate::way::{Stop, Way};
+use crate::way::Way;
 
 impl<'a> Checks<'a> {
     pub(super) fn add_link(&mut self, way: &Way<'_>, (link, values): &Check<'a>, ends: [FlowEnd; 2], ways: &[Way<'_>]) {
@@ -18,7 +19,7 @@ impl<'a> Checks<'a> {
         let inputs = counted(way.input_count(), "input");
         let mut remark = match link.is_secondary {
             _ if link.is_to_responses() => format!("Learned: each of {inputs} got a response with its own values."),
-            true if from.place.kind == PlaceKind::Messages && std::ptr::eq(from, &way.stops[0]) => {
+            true if from.place.kind == PlaceKind::Messages && way.begins_at(from) => {
                 format!("Learned: the records in {} have the keys of their inputs.", to.label)
             }
             true => format!(

@@ -16,9 +16,10 @@ use crate::document::Document;
 use crate::links::{Link, links};
 use crate::queries::{self, Table};
 use crate::replicas::Replica;
+use crate::stop::Stop;
 use crate::values::{self, Rule, Value};
 use crate::varying::Varying;
-use crate::way::{Stop, Way};
+use crate::way::Way;
 use crate::{RunResult, counters, destinations, names};
 
 /// The reasons why checks are left out, by the label of their place or field.
@@ -224,9 +225,8 @@ impl<'a> Checks<'a> {
                 FlowEnd::Messages(place.name.clone())
             }
             Some(table) => {
-                let fields =
-                    all.iter().flatten().flat_map(read_fields).filter(|(it, _)| std::ptr::eq(it.place, *place));
-                let totals = way.totals.iter().filter(|total| std::ptr::eq(way.stops[total.from].place, *place));
+                let fields = all.iter().flatten().flat_map(read_fields).filter(|(it, _)| it.place == *place);
+                let totals = way.totals.iter().filter(|total| way.stops[total.from].place == *place);
                 let of_totals =
                     totals.flat_map(|total| total.key.iter().map(|(key, _)| *key).chain(total.formula.source()));
                 let query = table.select(&fields.map(|(_, field)| field).chain(of_totals).collect());

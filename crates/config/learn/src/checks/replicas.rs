@@ -4,14 +4,15 @@ use plan::write::{key, text};
 use plan::{FlowEnd, Plan};
 
 use super::{Checks, Rejected, Subject, query_name};
+use crate::places;
 use crate::queries::Table;
 use crate::replicas::Replica;
 use crate::totals::Formula;
-use crate::way::{self, Way};
+use crate::way::Way;
 
 impl<'a> Checks<'a> {
     pub(super) fn add_replica(&mut self, plan: &Plan, way: &Way<'_>, replica: &Replica<'a>, rejected: &Rejected) {
-        let [from, label] = [replica.source, replica.copy].map(|place| way::label(plan, place));
+        let [from, label] = [replica.source, replica.copy].map(|place| places::label(plan, place));
         let (Some(source), Some(copy)) = (Table::of(plan, replica.source), Table::of(plan, replica.copy)) else {
             return;
         };

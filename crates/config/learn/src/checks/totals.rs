@@ -7,10 +7,11 @@ use plan::{FlowEnd, Plan};
 use super::{Check, Checks, Rejected, Stage, Subject, query_name};
 use crate::links::by_to_toml;
 use crate::names::leaf;
+use crate::places;
 use crate::queries::Table;
 use crate::totals::{HASH_FIELD, Total};
 use crate::values::{Rule, Value};
-use crate::way::{self, Way};
+use crate::way::Way;
 
 impl<'a> Checks<'a> {
     /// Adds the flow of totals that share their place, their inputs and their key. Returns its part of the way.
@@ -24,10 +25,10 @@ impl<'a> Checks<'a> {
     ) -> Option<Stage> {
         let Total { place, from, key: shared_key, hash_field, .. } = &totals[0];
         let from = &way.stops[*from];
-        let place_label = way::label(plan, place);
+        let place_label = places::label(plan, place);
         let label = format!("{place_label}.{}", totals[0].name());
         let link_to_inputs =
-            all.iter().flatten().find(|(link, _)| std::ptr::eq(link.ends[1].0, from) && !link.is_secondary);
+            all.iter().flatten().find(|(link, _)| link.ends[1].0.place == from.place && !link.is_secondary);
         if rejected.contains_key(&label) || (from.has_rows() && link_to_inputs.is_none()) {
             return None;
         }
@@ -93,8 +94,7 @@ impl<'a> Checks<'a> {
 
 pub fn share_flow(one: &Total<'_>, other: &Total<'_>) -> bool {
     let key = |total: &Total<'_>| total.key.as_ref().map(|(field, reader)| (field.to_string(), reader.to_toml()));
-    std::ptr::eq(one.place, other.place)
-        && (one.from, one.hash_field, key(one)) == (other.from, other.hash_field, key(other))
+    one.place == other.place && (one.from, one.hash_field, key(one)) == (other.from, other.hash_field, key(other))
 }
 
 /// A field with its only state.
