@@ -37,16 +37,25 @@ pub(crate) struct Setting<'a> {
     pub scenario: &'a str,
 }
 
+/// Splits the value of `--message`. A destination without quotes has no `{`, so that a body alone is not split at its own `=`.
+fn split_destination(value: &str) -> Option<(&str, &str)> {
+    let (destination, body) = match value.strip_prefix('"') {
+        Some(quoted) => quoted.split_once("\"=")?,
+        None => value.split_once('=').filter(|(destination, _)| !destination.contains('{'))?,
+    };
+    if destination.is_empty() { None } else { Some((destination, body)) }
+}
+
 impl Message {
     /// Reads `DESTINATION=BODY` or `DESTINATION=@FILE`, whose file may be a dump. `proto` is `FILE` or `FILE#MESSAGE`, with a path from the scenario's folder.
     ///
     /// # Errors
     /// If the value has another form, or its file cannot be read.
     pub fn parse(value: &str, proto: Option<&str>, read: ReadFile<'_>) -> Result<Message, String> {
-        let parts =
-            value.split_once('=').filter(|(destination, _)| !destination.is_empty() && !destination.contains('{'));
-        let (destination, body) =
-            parts.ok_or("expected DESTINATION=BODY\nhelp: write 'orders={\"id\": \"o-1\"}', or orders=@order.json")?;
+        let (destination, body) = split_destination(value).ok_or(
+            "expected DESTINATION=BODY\nhelp: write 'orders={\"id\": \"o-1\"}', or orders=@order.json. A name with `=` or `{` needs \
+             double quotes, as in '\"a=b\"=@order.json'",
+        )?;
         let mut notes = Vec::new();
         let mut histories = Histories::default();
         let mut body = body.to_owned();

@@ -115,3 +115,10 @@ fn a_real_response_of_rabbitmq_keeps_its_routing_keys_if_it_is_sent_to_an_exchan
     let (to_queue, notes) = keys("orders=@dump");
     assert!(!to_queue.contains("order.paid") && notes.contains("--message 'shop:=@dump'"), "{to_queue}{notes}");
 }
+
+#[test]
+fn a_destination_with_an_equals_sign_or_a_brace_needs_quotes() {
+    let destination = |value| Message::parse(value, None, &|_| unreachable!()).map(|message| message.destination);
+    assert_eq!(destination(r#""a={b}"={"id": "x=1"}"#).unwrap(), "a={b}");
+    assert!(destination(r#"a{b}={"id": 1}"#).unwrap_err().contains("needs double quotes"));
+}
