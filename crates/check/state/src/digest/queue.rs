@@ -58,11 +58,17 @@ impl QueueChanges {
     #[inline(never)]
     pub fn observe(&mut self, event: &Event, state: &ClusterState) {
         match event.kind {
-            EventKind::NodeStopped { .. }
-            | EventKind::RaftRoleChanged { group: 0, .. }
-            | EventKind::QueueDeclared { .. }
-            | EventKind::QueueLeaderStarted { .. }
-            | EventKind::QueueLeaderStopped { .. } => self.update_leaders(event.at, state),
+            EventKind::NodeStopped { .. } if broker_id(event.node).is_some() => {
+                self.metadata.set(event.at, state.metadata_leader());
+                state.queueing.queues.keys().for_each(|queue| self.update_leader(*queue, event.at, state));
+            }
+            EventKind::RaftRoleChanged { group: 0, .. } => self.metadata.set(event.at, state.metadata_leader()),
+            EventKind::QueueDeclared { queue, .. }
+            | EventKind::QueueLeaderStarted { queue, .. }
+            | EventKind::QueueLeaderStopped { queue, .. } => {
+                self.metadata.set(event.at, state.metadata_leader());
+                self.update_leader(queue, event.at, state);
+            }
             // A killed process resets its connections, which the line about the process already implies.
             EventKind::PeerStatusChanged { peer, detector, reachable: false } if is_silent(peer, state) => {
                 match detector {
@@ -79,13 +85,11 @@ impl QueueChanges {
         }
     }
 
-    fn update_leaders(&mut self, at: u64, state: &ClusterState) {
-        self.metadata.set(at, state.metadata_leader());
-        for (name, queue) in state.queueing.queues.iter().filter(|(_, queue)| !queue.deleted) {
-            let leadership = self.queues.entry(*name).or_default();
-            leadership.is_classic = queue.queue_type == Some(QueueType::Classic);
-            leadership.set(at, queue.leader);
-        }
+    fn update_leader(&mut self, name: Name, at: u64, state: &ClusterState) {
+        let Some(queue) = state.queueing.queues.get(&name).filter(|queue| !queue.deleted) else { return };
+        let leadership = self.queues.entry(name).or_default();
+        leadership.is_classic = queue.queue_type == Some(QueueType::Classic);
+        leadership.set(at, queue.leader);
     }
 
     /// Starts a new chapter from the current values.

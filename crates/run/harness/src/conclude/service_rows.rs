@@ -1,8 +1,9 @@
 //! Counts a run's records per service, summed over the service's instances.
 
-use judge::{ClusterTally, Fate, FateRow, Summary};
+use judge::{ClientRow, ClusterTally, Fate, FateRow, Summary};
 use outcome::{Activity, ServiceRow};
 use plan::Plan;
+use sorted::Map;
 use trace::Name;
 
 use crate::topology::{Topology, is_reading_member, service_of};
@@ -15,10 +16,11 @@ pub(crate) fn rows(
     summary: &Summary,
     fates: &[FateRow],
 ) -> Vec<ServiceRow> {
-    let mut pairs: Vec<(&str, Name)> = summary.clients.iter().map(|it| (service_of(it.client), it.topic)).collect();
-    sorted::sort(&mut pairs);
-    pairs.dedup();
-    let producers = pairs.into_iter().map(|(service, topic)| producer(plan, service, topic, tally, summary));
+    let mut instances: Map<(&str, Name), Vec<&ClientRow>> = Map::new();
+    for row in &summary.clients {
+        instances.entry((service_of(row.client), row.topic)).or_default().push(row);
+    }
+    let producers = instances.iter().map(|(&(service, topic), rows)| producer(plan, service, topic, tally, rows));
     let consumers = fates.iter().filter_map(|row| {
         program_consumer(row, plan)
             .or_else(|| cluster.is_consumed(plan, row).then(|| consumer(row, plan, cluster, tally)))
@@ -44,11 +46,10 @@ fn program_consumer(row: &FateRow, plan: &Plan) -> Option<ServiceRow> {
     })
 }
 
-fn producer(plan: &Plan, service: &str, topic: Name, tally: &dyn ClusterTally, summary: &Summary) -> ServiceRow {
-    let instances = || summary.clients.iter().filter(|it| service_of(it.client) == service && it.topic == topic);
-    let sum = |count: fn(&judge::RecordCounts) -> u64| instances().map(|it| count(&it.records)).sum();
+fn producer(plan: &Plan, service: &str, topic: Name, tally: &dyn ClusterTally, instances: &[&ClientRow]) -> ServiceRow {
+    let sum = |count: fn(&judge::RecordCounts) -> u64| instances.iter().map(|it| count(&it.records)).sum();
     let (acked, failed, lost) = (sum(|it| it.acked), sum(|it| it.failed + it.unknown), sum(|it| it.lost));
-    let waits = instances().map(|it| it.ack.max.max(tally.pending_wait(it.client, topic)));
+    let waits = instances.iter().map(|it| it.ack.max.max(tally.pending_wait(it.client, topic)));
     let (activity, duplicates, longest_wait_ns) = match plan.program(service) {
         Some(_) => (Activity::ProgramProduces { acked, failed, lost }, 0, 0),
         None => (Activity::Produces { acked, failed, lost }, sum(|it| it.duplicated), waits.max().unwrap_or(0)),

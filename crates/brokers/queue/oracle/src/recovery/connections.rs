@@ -49,9 +49,13 @@ impl Connections {
             EventKind::ConnectionOpened { connection: id, peer: broker } => {
                 self.clients.insert(node, Connection { id, broker, used_queues: Set::new(), unsettled: Map::new() });
             }
-            EventKind::ConnectionClosed { connection, .. } => {
+            EventKind::ConnectionClosed { connection, peer, .. } => {
                 self.accepted.remove(&(node, connection));
-                self.clients.retain(|_, it| it.id != connection);
+                for end in [node, peer] {
+                    if self.clients.get(&end).is_some_and(|it| it.id == connection) {
+                        self.clients.remove(&end);
+                    }
+                }
             }
             EventKind::NodeStopped { .. } => {
                 self.accepted.retain(|(broker, _), _| *broker != node);

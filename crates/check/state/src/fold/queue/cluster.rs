@@ -188,8 +188,13 @@ impl ClusterState {
         let (cluster, node) = (&mut self.queueing, event.node);
         let has_stopped = matches!(event.kind, EventKind::NodeStopped { .. });
         if has_stopped {
-            cluster.brokers.remove(&node);
             cluster.stop_publisher(node, event.at);
+        }
+        if trace::broker_id(node).is_none() {
+            return;
+        }
+        if has_stopped {
+            cluster.brokers.remove(&node);
             for group in cluster.raft.values_mut() {
                 group.members.remove(&node);
             }
