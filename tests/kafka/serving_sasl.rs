@@ -24,7 +24,7 @@ fn connect(ready: &Value, field: &str) -> TcpStream {
 /// Sends version 1 of a request. Returns `None` if the connection is closed.
 fn call(stream: &mut TcpStream, request: impl Into<Request>) -> Option<Response> {
     let request = request.into();
-    stream.write_all(&encode_request(&RequestHeader::new(request.api(), 1, 7, None), &request).unwrap()).ok()?;
+    stream.write_all(&encode_request(&RequestHeader::new(request.api(), 1, 7, None), &request).unwrap().join()).ok()?;
     let mut prefix = [0; 4];
     stream.read_exact(&mut prefix).ok()?;
     let mut body = vec![0; u32::from_be_bytes(prefix) as usize];

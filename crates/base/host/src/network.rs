@@ -5,7 +5,8 @@ use std::fmt;
 use std::io;
 use std::time::Duration;
 
-use bytes::Bytes;
+use bytes::{Buf, Bytes};
+use slices::Slices;
 use trace::{CloseReason, EventId, Name, Protocol};
 
 use crate::real;
@@ -44,7 +45,8 @@ pub struct Framing {
     /// Returns the length, including the prefix, of the frame at the start of the buffered bytes, or `None` if too few
     /// bytes are buffered to know. The length may exceed the buffered bytes.
     pub length: fn(&[u8]) -> Result<Option<usize>, BadFrame>,
-    /// Labels a complete frame. The flag is true for a request, which flows from the connecting to the accepting side.
+    /// Labels a frame by its first slice. The flag is true for a request, which flows from the connecting to the
+    /// accepting side.
     pub describe: fn(&[u8], bool) -> Label,
 }
 
@@ -64,9 +66,9 @@ pub struct Label {
 
 /// A received frame.
 #[derive(Clone, Debug)]
-pub struct Frame {
+pub struct Frame<B = Bytes> {
     /// The frame's bytes, including the length prefix.
-    pub bytes: Bytes,
+    pub bytes: B,
     /// The frame's `FrameDelivered` event, to pass as the cause of handling it.
     pub cause: EventId,
 }
@@ -156,7 +158,15 @@ impl FrameSender {
     ///
     /// # Panics
     /// If `frame` is not exactly one frame of the connection's [`Framing`], which is a bug in the sender.
-    pub async fn send(&self, cause: EventId, frame: Bytes) -> Result<EventId, CloseReason> {
+    pub fn send(&self, cause: EventId, frame: Bytes) -> impl Future<Output = Result<EventId, CloseReason>> {
+        self.send_slices(cause, frame.into())
+    }
+
+    /// Like [`FrameSender::send`], for a frame whose header is in its first slice.
+    ///
+    /// # Errors
+    /// The reason why the connection has ended.
+    pub async fn send_slices(&self, cause: EventId, frame: Slices) -> Result<EventId, CloseReason> {
         match &self.0 {
             SenderKind::Simulated(end) => end.send(cause, frame).await,
             SenderKind::Real(sender) => sender.send(cause, frame).await,
@@ -210,9 +220,21 @@ impl FrameReceiver {
     /// # Errors
     /// The reason why the connection has ended, once all received frames have been returned.
     pub async fn next(&mut self) -> Result<Frame, CloseReason> {
+        let Frame { bytes, cause } = self.next_slices().await?;
+        Ok(Frame { bytes: bytes.join(), cause })
+    }
+
+    /// Like [`FrameReceiver::next`], but the simulated network returns the slices that were sent, without a copy.
+    ///
+    /// # Errors
+    /// The reason why the connection has ended, once all received frames have been returned.
+    pub async fn next_slices(&mut self) -> Result<Frame<Slices>, CloseReason> {
         match &mut self.0 {
             ReceiverKind::Simulated(end) => end.next().await,
-            ReceiverKind::Real(receiver) => receiver.next().await,
+            ReceiverKind::Real(receiver) => {
+                let Frame { bytes, cause } = receiver.next().await?;
+                Ok(Frame { bytes: bytes.into(), cause })
+            }
         }
     }
 
@@ -263,15 +285,10 @@ impl FrameLabeler {
 }
 
 /// Panics unless `frame` is exactly one frame, so that the bug shows up at the sender rather than at the receiver.
-pub(crate) fn assert_one_frame(framing: &Framing, frame: &[u8]) {
-    let length = (framing.length)(frame);
-    assert!(length == Ok(Some(frame.len())), "sent {} bytes that are not exactly one frame: {length:?}", frame.len());
-    assert!(
-        frame.len() <= framing.maximum,
-        "sent a frame of {} bytes, over the maximum {}",
-        frame.len(),
-        framing.maximum
-    );
+pub(crate) fn assert_one_frame(framing: &Framing, frame: &Slices) {
+    let (size, declared) = (frame.remaining(), (framing.length)(frame.chunk()));
+    assert!(declared == Ok(Some(size)), "sent {size} bytes that are not exactly one frame: {declared:?}");
+    assert!(size <= framing.maximum, "sent a frame of {size} bytes, over the maximum {}", framing.maximum);
 }
 
 pub(crate) fn port_in_use_error(port: u16) -> io::Error {

@@ -184,7 +184,7 @@ async fn send_request(client: &Host, version: i16, request: impl Into<Request>) 
     let exchange = async {
         let mut connection = client.connect(Address::new(BROKER, 9092), kafka_framing(), ROOT).await.ok()?;
         let header = RequestHeader::new(request.api(), version, 1, None);
-        let frame = encode_request(&header, &request).expect("cannot encode the request");
+        let frame = encode_request(&header, &request).expect("cannot encode the request").join();
         connection.sender.send(ROOT, frame).await.ok()?;
         let response = connection.receiver.next().await.ok()?;
         decode_response(request.api().key(), version, response.bytes).ok().map(|(_, decoded)| decoded)
@@ -291,5 +291,5 @@ fn with_valid_batch_crcs(frame: &Bytes) -> Option<Bytes> {
             partition.records = partition.records.as_ref().map(|records| with_valid_crc(records));
         }
     }
-    encode_request(&header, &request.into()).ok()
+    Some(encode_request(&header, &request.into()).ok()?.join())
 }

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use wire::kafka::{
-    Api, consumer_protocol, decode_request, decode_response, describe_request, encode_request, encode_response,
+    Api, Slices, consumer_protocol, decode_request, decode_response, describe_request, encode_request, encode_response,
     frame_length,
 };
 
@@ -16,7 +16,7 @@ pub fn kafka_frames(input: &[u8]) {
     let frame = Bytes::copy_from_slice(input);
     if let Ok((header, request)) = decode_request(frame.clone()) {
         // A decoder never sets a field that its version lacks, so encoding must succeed.
-        let again = encode_request(&header, &request).unwrap_or_else(|error| panic!("{request:?}: {error}"));
+        let again = encode_request(&header, &request).unwrap_or_else(|error| panic!("{request:?}: {error}")).join();
         assert_eq!(decode_request(again), Ok((header, request)));
     }
     let Some((head, body)) = input.split_at_checked(4) else { return };
@@ -24,7 +24,7 @@ pub fn kafka_frames(input: &[u8]) {
     let Some(api) = Api::from_key(key).filter(|api| api.range().serves(version)) else { return };
     if let Ok((correlation, response)) = decode_response(api.key(), version, Bytes::copy_from_slice(body)) {
         // Only an ApiVersions response may have another version than its request (KIP-511).
-        if let Ok(again) = encode_response(api.key(), version, correlation, &response) {
+        if let Ok(again) = encode_response(api.key(), version, correlation, &response).map(Slices::join) {
             assert_eq!(decode_response(api.key(), version, again), Ok((correlation, response)));
         }
     }

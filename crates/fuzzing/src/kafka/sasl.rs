@@ -44,7 +44,9 @@ pub fn sasl_login(input: &[u8]) {
 /// A login with each mechanism and version of SaslHandshake.
 pub(crate) fn seeds() -> Vec<(String, Bytes)> {
     let frame = |version, request: Request| {
-        encode_request(&RequestHeader::new(request.api(), version, 1, None), &request).expect("cannot encode a seed")
+        encode_request(&RequestHeader::new(request.api(), version, 1, None), &request)
+            .expect("cannot encode a seed")
+            .join()
     };
     let scram: &[&str] = &["n,a=user,n=user,r=abc,x=y", "c=biws,r=abcdef,p=AAAA"];
     let mut seeds = Vec::new();

@@ -32,7 +32,8 @@ pub fn requests() -> Vec<(String, Bytes)> {
 pub fn responses() -> Vec<(String, Bytes)> {
     let one = |(api, version): (Api, i16)| {
         let frame = encode_response(api.key(), version, 1, &samples::response(api, version))
-            .expect("cannot encode a sample response");
+            .expect("cannot encode a sample response")
+            .join();
         let head = [api.key().to_be_bytes(), version.to_be_bytes()].concat();
         (format!("{}-v{version:02}", api.name()), Bytes::from([&head[..], &frame].concat()))
     };
@@ -78,7 +79,7 @@ pub fn of_target(target: &str) -> Vec<(String, Bytes)> {
 
 fn frame(version: i16, request: Request) -> Bytes {
     let header = RequestHeader::new(request.api(), version, 7, Some(text("fuzz")));
-    encode_request(&header, &request).expect("cannot encode a seed request")
+    encode_request(&header, &request).expect("cannot encode a seed request").join()
 }
 
 fn text(text: &'static str) -> StrBytes {

@@ -124,9 +124,9 @@ async fn exchange(
     }
     let header = RequestHeader::new(api, version, correlation, Some(rpc.client_id.clone()));
     let frame = encode_request(&header, request).expect("our own requests can be encoded at their version");
-    *sent = Some(connection.sender.send(cause, frame).await.map_err(|_| ())?);
+    *sent = Some(connection.sender.send_slices(cause, frame).await.map_err(|_| ())?);
     loop {
-        let frame = connection.receiver.next().await.map_err(|_| ())?;
+        let frame = connection.receiver.next_slices().await.map_err(|_| ())?;
         let (response_correlation, response) = decode_response(api.key(), version, frame.bytes).map_err(|_| ())?;
         if response_correlation == correlation {
             return if lost.is_some() {

@@ -5,8 +5,8 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
-use bytes::Bytes;
-use host::{Connection, Frame, Host, Listener, is_external};
+use bytes::{Buf, Bytes};
+use host::{Connection, Host, Listener, is_external};
 use trace::{EventId, EventKind, Name};
 use wire::kafka::{self, Api, Request, RequestError, Response, decode_request, encode_response};
 
@@ -107,8 +107,8 @@ async fn handle_requests(service: &impl Service, connection: &mut Connection) ->
     connection.receiver.set_maximum(authenticator.as_ref().map(|_| MAX_LOGIN_FRAME));
     let mut idle = IdleTimer::new(service.host(), service.local().settings.connections_max_idle());
     loop {
-        let Some(Ok(frame)) = idle.watch(pin!(connection.receiver.next())).await else { break };
-        match authenticator.as_mut().map(|it| it.on_frame(&frame.bytes)) {
+        let Some(Ok(frame)) = idle.watch(pin!(connection.receiver.next_slices())).await else { break };
+        match authenticator.as_mut().map(|it| it.on_frame(&frame.bytes.clone().join())) {
             None | Some(Step::ServeApiVersions) => {}
             Some(Step::Continue(response)) => {
                 send_during_login(connection, frame.cause, response).await;
@@ -121,16 +121,16 @@ async fn handle_requests(service: &impl Service, connection: &mut Connection) ->
                 continue;
             }
             Some(Step::Refused(response, reason)) => {
-                Box::pin(refuse_login(service.host(), connection, &frame, response, reason)).await;
+                Box::pin(refuse_login(service.host(), connection, frame.cause, response, reason)).await;
                 break;
             }
         }
-        if kafka::is_raw_token(&frame.bytes) {
+        if kafka::is_raw_token(frame.bytes.chunk()) {
             let remedy = "if it uses SASL, add a user with [[user]] or `serve --user`";
             return Err(format!("the client sent no request header; {remedy}"));
         }
-        let carries_records = kafka::describe_request(&frame.bytes).api == Some(Api::Produce.key());
-        if frame.bytes.len() > MAX_NON_PRODUCE_REQUEST_BYTES && !carries_records {
+        let carries_records = kafka::describe_request(frame.bytes.chunk()).api == Some(Api::Produce.key());
+        if frame.bytes.remaining() > MAX_NON_PRODUCE_REQUEST_BYTES && !carries_records {
             return Err(format!("a request exceeds {MAX_NON_PRODUCE_REQUEST_BYTES} bytes"));
         }
         let (header, request) = match decode_request(frame.bytes) {
@@ -175,10 +175,10 @@ async fn handle_requests(service: &impl Service, connection: &mut Connection) ->
         let (key, version, correlation) = (header.api_key, header.api_version, header.correlation_id);
         // A response that cannot be encoded at this version is a bug, but it should cost only the connection.
         let encoded = encode_response(key, version, correlation, &response).map_err(|error| error.to_string())?;
-        if encoded.len() > kafka::MAXIMUM_FRAME + wire::PREFIX {
+        if encoded.remaining() > kafka::MAXIMUM_FRAME + wire::PREFIX {
             return Err(format!("a response exceeds {} bytes", kafka::MAXIMUM_FRAME));
         }
-        match connection.sender.send(cause, encoded).await {
+        match connection.sender.send_slices(cause, encoded).await {
             Ok(sent) => {
                 if let Some(follower) = follower {
                     service.on_follower_response_sent(follower, sent);
@@ -196,13 +196,13 @@ async fn send_during_login(connection: &Connection, cause: EventId, response: By
     let _ = connection.sender.send(cause, response).await;
 }
 
-async fn refuse_login(host: &Host, connection: &Connection, frame: &Frame, response: Option<Bytes>, reason: String) {
+async fn refuse_login(host: &Host, connection: &Connection, cause: EventId, response: Option<Bytes>, reason: String) {
     let (peer, reason) = (connection.peer, reason.into());
     let kind = match response {
         Some(_) => EventKind::RequestRefused { peer, reason },
         None => EventKind::ClientDropped { peer, reason },
     };
-    let cause = host.emit(frame.cause, kind);
+    let cause = host.emit(cause, kind);
     host.sleep(FAILED_LOGIN_DELAY).await;
     if let Some(response) = response {
         send_during_login(connection, cause, response).await;

@@ -26,7 +26,7 @@ pub trait Requests {
     /// Sends a request and waits for its response.
     async fn call(&mut self, version: i16, request: impl Into<Request>) -> Option<Response> {
         let request = request.into();
-        let frame = encode_request(&RequestHeader::new(request.api(), version, 1, None), &request).ok()?;
+        let frame = encode_request(&RequestHeader::new(request.api(), version, 1, None), &request).ok()?.join();
         let frame = self.exchange(&frame).await?;
         Some(decode_response(request.api().key(), version, frame.into()).ok()?.1)
     }

@@ -10,6 +10,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
+use slices::Slices;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
@@ -380,9 +381,10 @@ impl Drop for CloseGuard {
 pub(crate) struct Sender(Rc<CloseGuard>);
 
 impl Sender {
-    pub async fn send(&self, cause: EventId, frame: Bytes) -> Result<EventId, CloseReason> {
+    pub async fn send(&self, cause: EventId, frame: Slices) -> Result<EventId, CloseReason> {
         let shared = &*self.0.0;
         assert_one_frame(&shared.framing, &frame);
+        let frame = frame.join();
         loop {
             if shared.process.is_dead() {
                 return std::future::pending().await;

@@ -171,4 +171,5 @@ fn encode_token(header: Option<&RequestHeader>, token: String) -> Bytes {
 fn encode(header: &RequestHeader, response: &Response) -> Bytes {
     encode_response(header.api_key, header.api_version, header.correlation_id, response)
         .expect("all versions have the fields that a login sets")
+        .join()
 }

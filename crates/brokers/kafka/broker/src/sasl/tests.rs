@@ -25,7 +25,7 @@ fn credentials(settings: &[(&str, &str)]) -> Credentials {
 
 fn frame(version: i16, request: impl Into<Request>) -> Bytes {
     let request = request.into();
-    encode_request(&RequestHeader::new(request.api(), version, 7, None), &request).unwrap()
+    encode_request(&RequestHeader::new(request.api(), version, 7, None), &request).unwrap().join()
 }
 
 fn handshake(version: i16, mechanism: &'static str) -> Bytes {

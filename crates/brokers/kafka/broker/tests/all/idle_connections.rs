@@ -17,7 +17,7 @@ async fn connect(cluster: &Cluster) -> Connection {
 async fn send(connection: &Connection, request: impl Into<Request>) {
     let request = request.into();
     let header = RequestHeader::new(request.api(), 11, 1, None);
-    connection.sender.send(ROOT, encode_request(&header, &request).unwrap()).await.unwrap();
+    connection.sender.send_slices(ROOT, encode_request(&header, &request).unwrap()).await.unwrap();
 }
 
 /// The whole seconds until the broker closes the connection; `None` if it is open after an hour.

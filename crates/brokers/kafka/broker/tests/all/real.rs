@@ -47,7 +47,7 @@ fn start_node(
 fn call(address: SocketAddr, version: i16, request: impl Into<Request>) -> Option<Response> {
     let request = request.into();
     let api = request.api();
-    let frame = encode_request(&RequestHeader::new(api, version, 7, None), &request).unwrap();
+    let frame = encode_request(&RequestHeader::new(api, version, 7, None), &request).unwrap().join();
     let mut stream = TcpStream::connect(address).ok()?;
     stream.set_read_timeout(Some(Duration::from_secs(10))).unwrap();
     stream.write_all(&frame).ok()?;

@@ -56,7 +56,7 @@ impl Member {
             .with_topics(vec![FetchTopic::default().with_topic_id(self.topic_id).with_partitions(vec![partition])]);
         self.epoch += 1;
         let header = RequestHeader::new(Api::ShareFetch, 2, 1, None);
-        let frame = encode_request(&header, &share::ShareFetchRequest::from(request).into()).unwrap();
+        let frame = encode_request(&header, &share::ShareFetchRequest::from(request).into()).unwrap().join();
         self.connection.sender.send(ROOT, frame).await.unwrap();
         let frame = self.connection.receiver.next().await.unwrap();
         let Ok((_, Response::ShareFetch(response))) = decode_response(header.api_key, 2, frame.bytes) else {

@@ -196,7 +196,7 @@ impl Cluster {
             let mut connection = self.client.connect(address(to), broker::kafka_framing(), ROOT).await.ok()?;
             let api = request.api();
             let header = RequestHeader::new(api, version, 1, None);
-            connection.sender.send(ROOT, encode_request(&header, &request).unwrap()).await.ok()?;
+            connection.sender.send_slices(ROOT, encode_request(&header, &request).unwrap()).await.ok()?;
             let frame = connection.receiver.next().await.ok()?;
             Some(decode_response(api.key(), version, frame.bytes).expect("a well-formed response").1)
         };

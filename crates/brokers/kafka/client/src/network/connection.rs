@@ -6,14 +6,14 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
-use bytes::Bytes;
+use bytes::Buf;
 use host::{Address, Connection, Frame, FrameReceiver, FrameSender, Host, Notify, Task, TcpTimeouts, Time};
 use trace::{ConnectFailure, EventId, EventKind};
 use wire::kafka::messages::ApiVersionsRequest;
 use wire::kafka::messages::api_versions_response::ApiVersion;
 use wire::kafka::{
-    Api, ErrorCode, Request, RequestHeader, Response, StrBytes, decode_response, describe_response, encode_request,
-    versions,
+    Api, ErrorCode, Request, RequestHeader, Response, Slices, StrBytes, decode_response, describe_response,
+    encode_request, versions,
 };
 
 use super::events::Disconnect;
@@ -113,7 +113,7 @@ struct InFlightRequest {
 }
 
 struct UnsentFrame {
-    frame: Bytes,
+    frame: Slices,
     cause: EventId,
     correlation: i32,
     sent: SentEvent,
@@ -419,7 +419,7 @@ impl NodeConnection {
             let header =
                 RequestHeader::new(Api::ApiVersions, version, HANDSHAKE_CORRELATION_ID, Some(self.client_id.clone()));
             let frame = encode_request(&header, &request).ok()?;
-            request_event.set(Some(sender.send(cause, frame).await.ok()?));
+            request_event.set(Some(sender.send_slices(cause, frame).await.ok()?));
             let response_frame = receiver.next().await.ok()?;
             cause = response_frame.cause;
             let (_, response) = decode_response(Api::ApiVersions.key(), version, response_frame.bytes).ok()?;
@@ -447,7 +447,7 @@ impl NodeConnection {
                 self.frame_queued.notified().await;
                 continue;
             };
-            let Ok(event) = sender.send(cause, frame).await else { return };
+            let Ok(event) = sender.send_slices(cause, frame).await else { return };
             sent.set(Some(event));
             self.last_active.set(self.host.boot_clock().now());
             self.complete_without_response(correlation, event);
@@ -470,7 +470,7 @@ impl NodeConnection {
     }
 
     async fn receive(&self, receiver: &mut FrameReceiver) {
-        while let Ok(frame) = receiver.next().await {
+        while let Ok(frame) = receiver.next_slices().await {
             self.last_active.set(self.host.boot_clock().now());
             if !self.handle_response(frame) {
                 return;
@@ -480,8 +480,8 @@ impl NodeConnection {
     }
 
     /// Completes the matching request. Returns false if there is none or the response is malformed.
-    fn handle_response(&self, frame: Frame) -> bool {
-        let correlation = describe_response(&frame.bytes).correlation;
+    fn handle_response(&self, frame: Frame<Slices>) -> bool {
+        let correlation = describe_response(frame.bytes.chunk()).correlation;
         let Some(request) = self.take_in_flight(correlation, true) else { return false };
         match decode_response(request.api.key(), request.version, frame.bytes) {
             Ok((_, response)) => {

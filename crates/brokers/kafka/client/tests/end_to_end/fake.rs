@@ -159,7 +159,7 @@ impl FakeCluster {
                 return;
             }
             let (key, version) = (header.api_key, header.api_version);
-            let bytes = encode_response(key, version, header.correlation_id, &response).unwrap();
+            let bytes = encode_response(key, version, header.correlation_id, &response).unwrap().join();
             if expects_response && connection.sender.send(frame.cause, bytes).await.is_err() {
                 return;
             }

@@ -19,7 +19,9 @@ use wire::kafka::messages::{
     OffsetCommitResponse, OffsetFetchRequest, OffsetFetchResponse, ProduceResponse, SyncGroupResponse,
     TxnOffsetCommitResponse,
 };
-use wire::kafka::{Api, ErrorCode, Request, RequestHeader, Response, decode_request, encode_request, encode_response};
+use wire::kafka::{
+    Api, ErrorCode, Request, RequestHeader, Response, Slices, decode_request, encode_request, encode_response,
+};
 
 /// The retriable errors with which Kafka refuses a request without carrying it out, the fault's default first.
 pub(crate) fn possible_errors(request: &Request) -> &'static [ErrorCode] {
@@ -135,10 +137,14 @@ impl PendingErrors {
             possible_errors(&request).iter().filter(|it| needs_followers || **it != ErrorCode::NotEnoughReplicas);
         let codes: Vec<u16> = errors.map(|error| error.code() as u16).collect();
         let response = error_response(&request, api_version, refuse(request.api(), &codes)? as i16);
-        let response = encode_response(api_key, api_version, correlation_id, &response);
+        let response = encode_response(api_key, api_version, correlation_id, &response).map(Slices::join);
         self.0.insert((connection, correlation_id), response.expect("each version has the fields of an error"));
         let header = RequestHeader::new(Api::ApiVersions, 0, correlation_id, client_id);
-        Some(encode_request(&header, &Request::ApiVersions(Default::default())).expect("the request has no fields"))
+        Some(
+            encode_request(&header, &Request::ApiVersions(Default::default()))
+                .expect("the request has no fields")
+                .join(),
+        )
     }
 
     /// Returns the error that replaces this response.
@@ -158,7 +164,7 @@ mod tests {
     fn a_topic_that_requires_one_replica_never_lacks_replicas() {
         let request =
             Request::Produce(ProduceRequest::default().with_acks(-1).with_topic_data(vec![Default::default()]));
-        let frame = encode_request(&RequestHeader::new(Api::Produce, 9, 7, None), &request).unwrap();
+        let frame = encode_request(&RequestHeader::new(Api::Produce, 9, 7, None), &request).unwrap().join();
         for (min_insync, expected) in [(1, &[6][..]), (2, &[19, 6])] {
             let mut possible = Vec::new();
             PendingErrors::default().on_request(
@@ -189,8 +195,9 @@ mod tests {
             Request::EndTxn(Default::default()),
         ] {
             let (api, mut errors) = (request.api(), PendingErrors::default());
-            let encode =
-                |version| Some((version, encode_request(&RequestHeader::new(api, version, 7, None), &request).ok()?));
+            let encode = |version| {
+                Some((version, encode_request(&RequestHeader::new(api, version, 7, None), &request).ok()?.join()))
+            };
             let frames: Vec<_> = (0..20).filter_map(encode).collect();
             assert!(frames.len() > 1, "{api:?}");
             for (version, frame) in frames {

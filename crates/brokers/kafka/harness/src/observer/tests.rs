@@ -61,7 +61,7 @@ impl Process {
 
     fn frame(&mut self, request: Request, version: i16) -> Bytes {
         self.correlation += 1;
-        encode_request(&RequestHeader::new(request.api(), version, self.correlation, None), &request).unwrap()
+        encode_request(&RequestHeader::new(request.api(), version, self.correlation, None), &request).unwrap().join()
     }
 
     fn request(&mut self, request: Request, version: i16) -> String {
@@ -74,7 +74,7 @@ impl Process {
     }
 
     fn response(&mut self, response: Response, version: i16) -> String {
-        let frame = encode_response(response.api().key(), version, self.correlation, &response).unwrap();
+        let frame = encode_response(response.api().key(), version, self.correlation, &response).unwrap().join();
         describe(self.writes.on_response(1, &frame, &mut self.origins))
     }
 

@@ -28,7 +28,7 @@ fn read(frames: &Frames) -> Vec<String> {
 
 fn conversation() -> Frames {
     let (topic, id) = (TopicName(StrBytes::from_static_str("a")), TransactionalId(StrBytes::from_static_str("t")));
-    let sent = |it: Request| (true, encode_request(&RequestHeader::new(it.api(), 3, 1, None), &it).unwrap());
+    let sent = |it: Request| (true, encode_request(&RequestHeader::new(it.api(), 3, 1, None), &it).unwrap().join());
     let mut batch = BatchBuilder::default();
     _ = batch.append(0, None, Some(b"o-1"), &[]);
     let data = PartitionProduceData::default().with_records(Some(batch.build(0, 0)));
@@ -38,7 +38,8 @@ fn conversation() -> Frames {
     let offsets = vec![OffsetCommitRequestPartition::default().with_committed_offset(5)];
     let offsets = OffsetCommitRequestTopic::default().with_name(topic).with_partitions(offsets);
     let commit = sent(OffsetCommitRequest::default().with_topics(vec![offsets]).into());
-    let committed = encode_response(Api::OffsetCommit.key(), 3, 1, &OffsetCommitResponse::default().into()).unwrap();
+    let committed =
+        encode_response(Api::OffsetCommit.key(), 3, 1, &OffsetCommitResponse::default().into()).unwrap().join();
     vec![
         sent(produce.clone().into()),
         sent(end.clone().into()),
@@ -87,8 +88,9 @@ fn of_the_errors_of_a_produce_only_that_for_invalid_acks_is_a_protocol_error() {
             TopicProduceData::default().with_name(response.responses[0].name.clone()).with_partition_data(vec![data]);
         let request = Request::from(ProduceRequest::default().with_acks(2).with_topic_data(vec![data]));
         let mut reader = super::readers()("broker");
-        reader.on_sent(&encode_request(&RequestHeader::new(Api::Produce, 3, 1, None), &request).unwrap());
-        reader.on_received(&encode_response(Api::Produce.key(), 3, 1, &response.into()).unwrap())[0].protocol_error
+        reader.on_sent(&encode_request(&RequestHeader::new(Api::Produce, 3, 1, None), &request).unwrap().join());
+        reader.on_received(&encode_response(Api::Produce.key(), 3, 1, &response.into()).unwrap().join())[0]
+            .protocol_error
     };
     assert_eq!(error_of(ErrorCode::InvalidRequiredAcks), Some(steps::ProtocolError::InvalidAcks));
     assert_eq!([ErrorCode::OutOfOrderSequenceNumber, ErrorCode::InvalidTxnState].map(error_of), [None; 2]);

@@ -1,6 +1,7 @@
 //! Defines the common interface of message bodies, for kafka-protocol's messages and this crate's own.
 
 use bytes::Bytes;
+use kafka_protocol::protocol::buf::ByteBuf;
 use kafka_protocol::protocol::{Decodable, Encodable, HeaderVersion, Message};
 
 use super::codec::EncodeError;
@@ -38,6 +39,6 @@ impl<T: Encodable + Decodable + HeaderVersion + Message> Body for T {
 }
 
 /// Decodes one of kafka-protocol's messages, and ignores trailing bytes.
-pub(super) fn decode<T: Decodable>(mut bytes: Bytes, version: i16) -> Result<T, Malformed> {
+pub(super) fn decode<T: Decodable>(mut bytes: impl ByteBuf, version: i16) -> Result<T, Malformed> {
     T::decode(&mut bytes, version).map_err(|_| Malformed("the body does not match its schema"))
 }

@@ -13,6 +13,7 @@ pub mod legacy;
 mod names;
 pub mod share;
 pub mod share_offsets;
+mod shared_records;
 pub mod versions;
 
 pub use apis::{Api, Request, Response};
@@ -27,3 +28,4 @@ pub use kafka_protocol::messages;
 pub use kafka_protocol::messages::{BrokerId, GroupId, ProducerId, TopicName, TransactionalId};
 pub use kafka_protocol::protocol::StrBytes;
 pub use names::api_name;
+pub use slices::Slices;

@@ -3,8 +3,8 @@
 use bytes::{Buf, Bytes};
 use odradek_wire::kafka::messages::*;
 use odradek_wire::kafka::{
-    Api, EncodeError, ErrorCode, Request, RequestError, RequestHeader, Response, decode_request, decode_response,
-    encode_request, encode_response, unsupported_api_versions, versions,
+    Api, EncodeError, ErrorCode, Request, RequestError, RequestHeader, Response, Slices, decode_request,
+    decode_response, encode_request, encode_response, unsupported_api_versions, versions,
 };
 
 use crate::samples::{all_versions, request, response};
@@ -44,12 +44,12 @@ fn bytes_after_a_body_are_ignored() {
     for (api, version) in all_versions() {
         let header = RequestHeader::new(api, version, 5, None);
         let sample = request(api, version);
-        let encoded = encode_request(&header, &sample).expect("encodes");
+        let encoded = encode_request(&header, &sample).expect("encodes").join();
         for extra in [&[0, 0, 0][..], &[0xff; 3], b"anything at all"] {
             assert_eq!(decode_request(with_trailing(&encoded, extra)), Ok((header.clone(), sample.clone())));
         }
         let sample = response(api, version);
-        let encoded = encode_response(api.key(), version, 5, &sample).expect("encodes");
+        let encoded = encode_response(api.key(), version, 5, &sample).expect("encodes").join();
         assert_eq!(decode_response(api.key(), version, with_trailing(&encoded, &[0, 0, 0])), Ok((5, sample)));
     }
 }
@@ -92,7 +92,7 @@ fn an_unsupported_api_versions_request_gets_a_version_0_response() {
 fn the_header_of_an_api_versions_response_has_no_tags() {
     let empty = Response::from(ApiVersionsResponse::default().with_error_code(0x1234));
     for version in 0..=4 {
-        let frame = encode_response(18, version, 9, &empty).expect("encodes");
+        let frame = encode_response(18, version, 9, &empty).expect("encodes").join();
         assert_eq!(frame[4..10], [0, 0, 0, 9, 0x12, 0x34], "the error code follows the correlation id");
     }
 }
@@ -102,7 +102,7 @@ fn acks_0_is_decoded_at_every_produce_version() {
     let produce = ProduceRequest::default().with_acks(0).with_timeout_ms(1);
     for version in Api::Produce.range().versions() {
         let header = RequestHeader::new(Api::Produce, version, 1, None);
-        let frame = encode_request(&header, &produce.clone().into()).expect("encodes");
+        let frame = encode_request(&header, &produce.clone().into()).expect("encodes").join();
         let (_, decoded) = decode_request(frame).expect("decodes");
         assert!(matches!(decoded, Request::Produce(request) if request.acks == 0));
     }
@@ -138,7 +138,8 @@ fn a_version_past_the_table_is_unsupported_though_kafka_protocol_knows_it() {
 #[test]
 fn encoding_a_field_that_the_version_lacks_fails() {
     let request = Request::from(MetadataRequest::default().with_allow_auto_topic_creation(false));
-    let encode = |version| encode_request(&RequestHeader::new(Api::Metadata, version, 1, None), &request);
+    let encode =
+        |version| encode_request(&RequestHeader::new(Api::Metadata, version, 1, None), &request).map(Slices::join);
     assert!(matches!(encode(3), Err(EncodeError::Field(_))));
     assert!(encode(4).is_ok());
 }
@@ -147,15 +148,19 @@ fn encoding_a_field_that_the_version_lacks_fails() {
 fn encoding_with_a_wrong_api_key_or_unsupported_version_fails() {
     let request = Request::from(MetadataRequest::default());
     let header = RequestHeader::new(Api::Fetch, 4, 1, None);
-    assert_eq!(encode_request(&header, &request), Err(EncodeError::WrongApi { asked: 1, actual: 3 }));
+    assert_eq!(encode_request(&header, &request).map(Slices::join), Err(EncodeError::WrongApi { asked: 1, actual: 3 }));
     let header = RequestHeader::new(Api::Metadata, 13, 1, None);
-    assert_eq!(encode_request(&header, &request), Err(EncodeError::Version { api_key: 3, version: 13 }));
+    assert_eq!(
+        encode_request(&header, &request).map(Slices::join),
+        Err(EncodeError::Version { api_key: 3, version: 13 })
+    );
 }
 
 #[test]
 fn a_frame_shorter_than_its_declared_length_is_unparseable() {
     let encoded = encode_request(&RequestHeader::new(Api::Metadata, 9, 1, None), &MetadataRequest::default().into())
-        .expect("encodes");
+        .expect("encodes")
+        .join();
     let short = encoded.slice(..encoded.len() - 1);
     assert!(matches!(decode_request(short), Err(RequestError::Unparseable { .. })));
 }

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use odradek_wire::kafka::{
-    Api, RequestHeader, decode_request, decode_response, describe_request, describe_response, encode_request,
+    Api, RequestHeader, Slices, decode_request, decode_response, describe_request, describe_response, encode_request,
     encode_response, frame_length,
 };
 use odradek_wire::{FrameError, jute};
@@ -87,7 +87,7 @@ proptest! {
     ) {
         let (api, version) = pick_api_version(&index);
         let header = RequestHeader::new(api, version, 1, None);
-        let frame = encode_request(&header, &samples::request(api, version)).expect("encodes");
+        let frame = encode_request(&header, &samples::request(api, version)).expect("encodes").join();
         let frame = mutate(&frame, 12, &mutations);
         let allocated = peak_allocation(|| decode_request(frame.clone()));
         prop_assert!(allocated <= allocation_limit(&frame), "{api:?} {version}: {allocated} bytes for a frame of {}", frame.len());
@@ -100,7 +100,7 @@ proptest! {
         mutations in prop::collection::vec(mutation(), 1..5),
     ) {
         let (api, version) = pick_api_version(&index);
-        let frame = encode_response(api.key(), version, 1, &samples::response(api, version)).expect("encodes");
+        let frame = encode_response(api.key(), version, 1, &samples::response(api, version)).expect("encodes").join();
         let frame = mutate(&frame, 4, &mutations);
         let allocated = peak_allocation(|| decode_response(api.key(), version, frame.clone()));
         prop_assert!(allocated <= allocation_limit(&frame), "{api:?} {version}: {allocated} bytes for a frame of {}", frame.len());
@@ -161,8 +161,9 @@ fn decode_all_jute(bytes: &Bytes) {
 fn a_huge_length_at_any_position_does_not_overallocate() {
     // Overwrite every four-byte range of every sample with very large lengths.
     for (api, version) in samples::all_versions() {
-        let request = encode_request(&RequestHeader::new(api, version, 1, None), &samples::request(api, version));
-        let response = encode_response(api.key(), version, 1, &samples::response(api, version));
+        let request = encode_request(&RequestHeader::new(api, version, 1, None), &samples::request(api, version))
+            .map(Slices::join);
+        let response = encode_response(api.key(), version, 1, &samples::response(api, version)).map(Slices::join);
         let (request, response) = (request.expect("encodes"), response.expect("encodes"));
         for length in [[0x7f, 0xff, 0xff, 0xff], [0xff, 0xff, 0xff, 0x07], [0x00, 0xff, 0xff, 0xff]] {
             for at in 12..request.len() - 4 {

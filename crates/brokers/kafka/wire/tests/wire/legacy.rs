@@ -1,7 +1,7 @@
 //! Compares the versions that Kafka 4.0 removed with bodies that the classes of kafka-clients 3.9.1 have encoded.
 
 use bytes::Bytes;
-use odradek_wire::kafka::{Api, decode_request, decode_response, encode_request, encode_response};
+use odradek_wire::kafka::{Api, Slices, decode_request, decode_response, encode_request, encode_response};
 
 /// One message in hexadecimal, from version 0 to the oldest remaining one.
 type Sample = (Api, &'static [&'static str]);
@@ -91,7 +91,7 @@ fn a_removed_version_of_a_request_has_kafkas_bytes_and_the_meaning_of_the_remain
         for (version, body) in bodies.iter().enumerate() {
             let (header, decoded) = decode_request(request(api, version, body)).unwrap();
             assert_eq!(decoded, expected);
-            assert_eq!(encode_request(&header, &decoded), Ok(request(api, version, body)));
+            assert_eq!(encode_request(&header, &decoded).map(Slices::join), Ok(request(api, version, body)));
         }
     }
 }
@@ -103,7 +103,7 @@ fn a_removed_version_of_a_response_has_kafkas_bytes_and_the_meaning_of_the_remai
         let oldest = api.range().served_minimum;
         let (_, expected) = decode_response(api.key(), oldest, at(oldest)).unwrap();
         for version in 0..oldest {
-            assert_eq!(encode_response(api.key(), version, 1, &expected), Ok(at(version)));
+            assert_eq!(encode_response(api.key(), version, 1, &expected).map(Slices::join), Ok(at(version)));
             assert_eq!(decode_response(api.key(), version, at(version)), Ok((1, expected.clone())));
         }
     }

@@ -14,6 +14,7 @@ mod quorum_samples;
 mod round_trip;
 mod samples;
 mod share_samples;
+mod shared_records;
 mod transaction_samples;
 
 use proptest::prelude::ProptestConfig;

@@ -13,7 +13,8 @@ fn every_request_round_trips_at_every_version() {
         for client_id in [None, Some(StrBytes::from_static_str("orders-0"))] {
             let header = RequestHeader::new(api, version, 1_234, client_id);
             let sample = request(api, version);
-            let frame = encode_request(&header, &sample).unwrap_or_else(|error| panic!("{api:?} {version}: {error}"));
+            let frame =
+                encode_request(&header, &sample).unwrap_or_else(|error| panic!("{api:?} {version}: {error}")).join();
             assert_eq!(frame_length(&frame), Ok(Some(frame.len())));
             let label = describe_request(&frame);
             assert_eq!((label.api, label.correlation), (Some(api.key()), 1_234));
@@ -27,7 +28,8 @@ fn every_response_round_trips_at_every_version() {
     for (api, version) in all_versions() {
         let sample = response(api, version);
         let frame = encode_response(api.key(), version, 1_234, &sample)
-            .unwrap_or_else(|error| panic!("{api:?} {version}: {error}"));
+            .unwrap_or_else(|error| panic!("{api:?} {version}: {error}"))
+            .join();
         assert_eq!(frame_length(&frame), Ok(Some(frame.len())));
         let label = describe_response(&frame);
         assert_eq!((label.api, label.correlation), (None, 1_234));
@@ -67,8 +69,9 @@ fn negotiation_fails_without_a_common_served_version() {
 
 #[test]
 fn version_2_of_the_share_apis_inserts_its_fields_where_kafkas_schemas_have_them() {
-    let encode = |api, version| encode_request(&RequestHeader::new(api, version, 1, None), &request(api, 2)).unwrap();
-    let encode_reply = |version| encode_response(79, version, 1, &response(Api::ShareAcknowledge, 2)).unwrap();
+    let encode =
+        |api, version| encode_request(&RequestHeader::new(api, version, 1, None), &request(api, 2)).unwrap().join();
+    let encode_reply = |version| encode_response(79, version, 1, &response(Api::ShareAcknowledge, 2)).unwrap().join();
     // Each case has the end of the preceding field: the batch size, the session epoch, the error message.
     for (old, new, before, inserted) in [
         (encode(Api::ShareFetch, 1), encode(Api::ShareFetch, 2), [0, 0, 0, 11], &[1, 0][..]),

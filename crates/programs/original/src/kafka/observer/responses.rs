@@ -234,7 +234,7 @@ mod tests {
                 let keys = [Api::Produce, Api::Fetch, Api::Metadata].into_iter().zip(maximum);
                 let keys = keys.map(|(api, it)| ApiVersion::default().with_api_key(api.key()).with_max_version(it));
                 let response = ApiVersionsResponse::default().with_api_keys(keys.collect());
-                encode_response(Api::ApiVersions.key(), version, 7, &response.into()).unwrap()
+                encode_response(Api::ApiVersions.key(), version, 7, &response.into()).unwrap().join()
             };
             let offered = frame([13, 15, 13]);
             assert_eq!(limit_versions(&offered, version).ok(), Some(frame([12, 15, 13])));

@@ -19,7 +19,7 @@ pub(super) fn responds_to_ruok(socket: SocketAddr) -> io::Result<bool> {
 /// Sends a request to a broker, in the newest version.
 pub(crate) fn call(socket: SocketAddr, request: &Request) -> io::Result<Response> {
     let (api, version) = (request.api(), request.api().range().maximum);
-    let frame = encode_request(&RequestHeader::new(api, version, 1, None), request).map_err(io::Error::other)?;
+    let frame = encode_request(&RequestHeader::new(api, version, 1, None), request).map_err(io::Error::other)?.join();
     let mut stream = connect(socket)?;
     stream.write_all(&frame)?;
     let mut frame = vec![0; 4];

@@ -33,7 +33,7 @@ fn is_closed_by_peer(stream: &mut TcpStream) -> bool {
 /// Whether the broker responds to ApiVersions on this connection.
 fn responds_to_api_versions(stream: &mut TcpStream) -> bool {
     let request: Request = ApiVersionsRequest::default().into();
-    let frame = encode_request(&RequestHeader::new(Api::ApiVersions, 0, 7, None), &request).unwrap();
+    let frame = encode_request(&RequestHeader::new(Api::ApiVersions, 0, 7, None), &request).unwrap().join();
     let mut prefix = [0; 4];
     stream.write_all(&frame).and_then(|()| stream.read_exact(&mut prefix)).is_ok()
         && u32::from_be_bytes(prefix) > 4

@@ -4,7 +4,8 @@ use std::future::poll_fn;
 use std::rc::Rc;
 use std::task::{Context, Poll};
 
-use bytes::Bytes;
+use bytes::Buf;
+use slices::Slices;
 use trace::{CloseReason, EventId, EventKind, FrameInfo};
 
 use super::{Connection, ReceivedFrame};
@@ -54,12 +55,12 @@ impl End {
         }
     }
 
-    pub async fn send(&self, cause: EventId, frame: Bytes) -> Result<EventId, CloseReason> {
+    pub async fn send(&self, cause: EventId, mut frame: Slices) -> Result<EventId, CloseReason> {
         assert_one_frame(&self.0.connection.sides[self.0.side].framing, &frame);
-        poll_fn(|cx| self.poll_send(cause, &frame, cx)).await
+        poll_fn(|cx| self.poll_send(cause, &mut frame, cx)).await
     }
 
-    fn poll_send(&self, cause: EventId, frame: &Bytes, cx: &Context<'_>) -> Poll<Result<EventId, CloseReason>> {
+    fn poll_send(&self, cause: EventId, frame: &mut Slices, cx: &Context<'_>) -> Poll<Result<EventId, CloseReason>> {
         let Handle { connection, side } = &*self.0;
         let (side, process) = (*side, &connection.sides[*side].process);
         if process.is_dead() {
@@ -81,7 +82,7 @@ impl End {
             }
             return Poll::Pending;
         }
-        Poll::Ready(Ok(connection.enqueue(world, state, side, cause, frame.clone())))
+        Poll::Ready(Ok(connection.enqueue(world, state, side, cause, std::mem::take(frame))))
     }
 
     pub fn set_user_timeout(&self, timeout: std::time::Duration) {
@@ -109,7 +110,7 @@ impl End {
         }
     }
 
-    pub async fn next(&mut self) -> Result<Frame, CloseReason> {
+    pub async fn next(&mut self) -> Result<Frame<Slices>, CloseReason> {
         poll_fn(|cx| self.poll_next(cx)).await
     }
 
@@ -118,7 +119,7 @@ impl End {
         connection.state.borrow().ends[*side].last_event
     }
 
-    fn poll_next(&self, cx: &Context<'_>) -> Poll<Result<Frame, CloseReason>> {
+    fn poll_next(&self, cx: &Context<'_>) -> Poll<Result<Frame<Slices>, CloseReason>> {
         let Handle { connection, side } = &*self.0;
         let (side, process) = (*side, &connection.sides[*side].process);
         if process.is_dead() {
@@ -128,7 +129,7 @@ impl End {
         let state = &mut *connection.state.borrow_mut();
         let end = &mut state.ends[side];
         if let Some(ReceivedFrame { bytes, info, sent }) = end.queue.pop_front() {
-            end.queued_bytes -= bytes.len();
+            end.queued_bytes -= bytes.remaining();
             let info = FrameInfo { peer: connection.name(1 - side), ..info };
             let cause = world.record_with(process.node.name, sent, || EventKind::FrameDelivered(info));
             end.last_event = cause;

@@ -15,7 +15,7 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 use std::task::Waker;
 
-use bytes::Bytes;
+use slices::Slices;
 use trace::{CloseReason, EventId, EventKind, FrameInfo, Name};
 
 use super::super::node::Process;
@@ -80,7 +80,7 @@ struct EndState {
 }
 
 struct ReceivedFrame {
-    bytes: Bytes,
+    bytes: Slices,
     info: FrameInfo,
     sent: EventId,
 }

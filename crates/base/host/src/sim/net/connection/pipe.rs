@@ -5,7 +5,7 @@
 
 use std::collections::VecDeque;
 
-use bytes::Bytes;
+use slices::Slices;
 use trace::{EventId, FrameInfo};
 
 use super::super::super::heap::TimerKey;
@@ -56,7 +56,8 @@ pub(super) enum CardProgress {
 
 /// A frame in a pipe, or the FIN if `frame` is `None`.
 pub(super) struct Segment {
-    pub(super) frame: Option<(Bytes, FrameInfo)>,
+    /// The receiver takes the bytes when the frame arrives, since no retransmission delivers it again.
+    pub(super) frame: Option<(Slices, FrameInfo)>,
     /// The frame's `FrameSent` event, or for a FIN the cause of the close.
     pub(super) sent: EventId,
     /// The fault whose hold rule matched this frame.
@@ -67,7 +68,7 @@ pub(super) struct Segment {
 
 impl Segment {
     pub(super) fn size(&self) -> usize {
-        self.frame.as_ref().map_or(0, |(bytes, _)| bytes.len())
+        self.frame.as_ref().map_or(0, |(_, info)| info.bytes as usize)
     }
 }
 

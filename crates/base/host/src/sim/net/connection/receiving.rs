@@ -27,17 +27,17 @@ impl Connection {
         }
         let (end, pipe) = (&mut state.ends[1 - sender], &mut state.pipes[sender]);
         let index = pipe.index_of(pipe.delivered);
-        let segment = &pipe.frames[index];
+        let segment = &mut pipe.frames[index];
         let closed_before_data = end.closed.filter(|_| segment.frame.is_some());
         if let Some(cause) = end.discarded.or(closed_before_data) {
             self.on_loss(world, state, sender, (cause, false), None);
             self.send_reset(world, state, sender, cause);
             return self.remove_if_done(world, state);
         }
-        match &segment.frame {
+        match &mut segment.frame {
             Some((bytes, info)) => {
-                end.queued_bytes += bytes.len();
-                end.queue.push_back(ReceivedFrame { bytes: bytes.clone(), info: *info, sent: segment.sent });
+                end.queued_bytes += info.bytes as usize;
+                end.queue.push_back(ReceivedFrame { bytes: std::mem::take(bytes), info: *info, sent: segment.sent });
             }
             None => end.fin_received = Some(segment.sent),
         }

@@ -2,7 +2,8 @@
 
 use std::rc::Rc;
 
-use bytes::Bytes;
+use bytes::Buf;
+use slices::Slices;
 use trace::{CloseReason, EventId, EventKind, FrameInfo};
 
 use super::super::super::heap::Action;
@@ -21,7 +22,7 @@ impl Connection {
         state: &mut State,
         side: usize,
         cause: EventId,
-        frame: Bytes,
+        frame: Slices,
     ) -> EventId {
         let name = self.name(side);
         let info = self.frame_info(world, state, side, &frame);
@@ -33,23 +34,23 @@ impl Connection {
         if let Some(fault) = pipe.held_by {
             world.record(name, fault, EventKind::FrameHeld(info));
         }
-        pipe.buffered_bytes += frame.len();
+        pipe.buffered_bytes += frame.remaining();
         let reported = pipe.held_by.is_some();
         pipe.frames.push_back(Segment { frame: Some((frame, info)), sent, held: matching_hold, reported });
         self.transmit_queued(world, state, side);
         sent
     }
 
-    pub(super) fn frame_info(&self, world: &Rc<Inner>, state: &mut State, side: usize, frame: &Bytes) -> FrameInfo {
+    pub(super) fn frame_info(&self, world: &Rc<Inner>, state: &mut State, side: usize, frame: &Slices) -> FrameInfo {
         let framing = &self.sides[side].framing;
         let response = side == 1;
-        let label = state.labeler.label(framing, frame, response);
+        let label = state.labeler.label(framing, frame.chunk(), response);
         FrameInfo {
             connection: self.id,
             peer: self.name(1 - side),
             api: label.api.unwrap_or(world.net.unknown_api),
             correlation: label.correlation,
-            bytes: u32::try_from(frame.len()).expect("frames are under 4 GiB"),
+            bytes: u32::try_from(frame.remaining()).expect("frames are under 4 GiB"),
             protocol: framing.protocol,
             response,
         }
