@@ -268,12 +268,17 @@ fn learning_that_ends_after_it_has_followed_an_input_keeps_the_scenario_and_can_
 
 #[test]
 #[ignore = "slow"]
-fn several_commands_are_several_services_and_a_queue_may_have_a_colon_in_its_name() {
-    let script = Script::new("learn-commands", &SERVICE.replace("orders", "shop@orders"), SCENARIO);
+fn several_commands_are_several_services_and_a_queue_may_have_signs_in_its_name() {
+    let script = Script::new("learn-commands", &SERVICE.replace("orders", "shop/new orders@eu"), SCENARIO);
     let line = "new s --system activemq --stub http://payments --learn --message";
-    let more =
-        [r#"shop@orders={"id": "o-1"}"#, "--command", "sleep 9999", "--command", "bash app.sh client-individual"];
-    odradek(&script, line, &more).assert_ends(0, &["queue shop@orders -> request to payments"]);
+    let more = [
+        r#"shop/new orders@eu={"id": "o-1"}"#,
+        "--command",
+        "sleep 9999",
+        "--command",
+        "bash app.sh client-individual",
+    ];
+    odradek(&script, line, &more).assert_ends(0, &["queue shop/new orders@eu -> request to payments"]);
     odradek(&script, "new t --system rabbitmq --command true --reads shop:orders --writes done", &[])
         .assert_ends(0, &[]);
 }

@@ -133,5 +133,5 @@ impl<'a> Counts<'a> {
 
 /// Whether a queue of a run has this name, or is a subscription `NODE:TOPIC` to it.
 fn is_of(queue: &str, name: &str) -> bool {
-    queue.rsplit(':').next() == Some(name)
+    queue == name || queue.split_once(':').is_some_and(|(_, topic)| topic == name)
 }

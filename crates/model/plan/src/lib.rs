@@ -23,6 +23,7 @@ pub use diagnostics::diagnostic::{self, Diagnostic, ScenarioError};
 pub use diagnostics::location;
 pub use diagnostics::problem::{InputError, Problem};
 pub use diagnostics::secrets::hide_secrets;
+pub use expressions::call::quote_name;
 pub use expressions::comparison::{Comparison, Metrics, Operator, Target};
 pub use expressions::condition::Condition;
 pub use expressions::function::{Argument, Function, Unit};

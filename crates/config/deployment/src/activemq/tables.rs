@@ -68,8 +68,7 @@ fn leave_out(setting: &Sourced<Setting>, tables: &mut Tables) {
 /// The name in a scenario. One destination stands for all that a wildcard matches.
 fn name_of(destination: &Destination) -> String {
     let name = destination.label.split_once("://").map_or(destination.label.as_str(), |(_, name)| name);
-    let name =
-        name.replace(['*', '>'], "any").replace(|it: char| !it.is_ascii_alphanumeric() && !".-".contains(it), "_");
+    let name = name.trim().replace(['*', '>'], "any").replace(|it: char| it.is_control() || ",?".contains(it), "_");
     // A scenario cannot have a queue and a topic with one name, such as the wildcard that both policies use.
     if destination.is_topic && destination.label.contains(['*', '>']) { format!("{name}-topic") } else { name }
 }

@@ -1,4 +1,8 @@
 //! Parses the call syntax of selectors and conditions: `other(brokers)`, `leader(orders/0)`, `isr(orders/1)`.
+//!
+//! A name with other characters stands in single quotes, within which a quote is doubled, as in SQL: `leader('new orders')`.
+
+use std::borrow::Cow;
 
 use crate::Problem;
 
@@ -35,15 +39,13 @@ impl Call {
             return Err(Problem::new(format!("`{text}` is nested too deeply")));
         }
         *rest = rest.trim_start();
-        let end = rest.find(|c: char| !is_name_char(c)).unwrap_or(rest.len());
-        let name = rest[..end].to_string();
+        let name = read_name(rest).ok_or_else(|| Problem::new(format!("a `'` is missing in `{text}`")))?;
         if name.is_empty() {
             return Err(Problem::new(match text.trim().is_empty() {
                 true => "a name is missing here".to_string(),
                 false => format!("a name is missing in `{text}`"),
             }));
         }
-        *rest = &rest[end..];
         let mut call = Call { name, has_parentheses: false, arguments: Vec::new() };
         if !rest.starts_with('(') {
             return Ok(call);
@@ -56,7 +58,12 @@ impl Call {
             if let Some(after) = rest.strip_prefix(',') {
                 *rest = after;
             } else if !rest.starts_with(')') {
-                return Err(Problem::new(format!("a `)` is missing in `{text}`")));
+                let message = format!("a `)` is missing in `{text}`");
+                if rest.is_empty() || rest.starts_with(['<', '>', '=', '!']) {
+                    return Err(Problem::new(message));
+                }
+                let help = "a name with spaces or other signs needs single quotes, as in 'new orders'";
+                return Err(Problem::with_help(message, help));
             }
         }
         *rest = &rest[1..];
@@ -94,7 +101,33 @@ impl Call {
     }
 }
 
-/// Whether a name may contain this character.
+/// Removes the name at the start of `rest`, which may be empty. `None` if its closing quote is missing.
+fn read_name(rest: &mut &str) -> Option<String> {
+    if !rest.starts_with('\'') {
+        let name;
+        (name, *rest) = rest.split_at(rest.find(|c: char| !is_name_char(c)).unwrap_or(rest.len()));
+        return Some(name.to_owned());
+    }
+    let mut parts = Vec::new();
+    while let Some(inside) = rest.strip_prefix('\'') {
+        let part;
+        (part, *rest) = inside.split_once('\'')?;
+        parts.push(part);
+    }
+    Some(parts.join("'"))
+}
+
+/// Writes the name of a queue or a topic as a selector or a condition needs it: in single quotes, unless it is a plain word.
+pub fn quote_name(name: &str) -> Cow<'_, str> {
+    if name.chars().all(is_name_char) { name.into() } else { format!("'{}'", name.replace('\'', "''")).into() }
+}
+
+/// The words of a text that stand outside quotes.
+pub(crate) fn unquoted_words(text: &str) -> impl Iterator<Item = &str> {
+    text.split('\'').step_by(2).flat_map(str::split_whitespace)
+}
+
+/// Whether a name without quotes may contain this character.
 pub(crate) fn is_name_char(c: char) -> bool {
     c.is_alphanumeric() || matches!(c, '-' | '_' | '.' | '/' | ':' | '@' | '*')
 }

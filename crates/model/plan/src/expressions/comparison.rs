@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::call::Call;
+use super::call::{Call, quote_name};
 use super::function::{Argument, Function, Unit};
 use super::vocabulary::{NameKind, Vocabulary};
 use crate::diagnostics::diagnostic::unknown;
@@ -284,7 +284,7 @@ impl fmt::Display for BareTarget<'_> {
             Target::Cluster => Ok(()),
             Target::Partition(topic, partition) => write!(f, "{topic}/{partition}"),
             Target::EveryPartition(topic) => write!(f, "{topic}/*"),
-            Target::Name(name) | Target::Events(name, Duration::ZERO) => f.write_str(name),
+            Target::Name(name) | Target::Events(name, Duration::ZERO) => f.write_str(&quote_name(name)),
             Target::Events(kind, since) => write!(f, "{kind}, {since}"),
             Target::Error(inner, error) => write!(f, "{}, {error}", BareTarget(inner)),
         }

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use super::call::{Call, MAX_DEPTH, is_name_char};
+use super::call::{Call, MAX_DEPTH, is_name_char, unquoted_words};
 use super::comparison::{Comparison, Metrics};
 use super::vocabulary::Vocabulary;
 use crate::Problem;
@@ -37,7 +37,7 @@ fn foreign_operator(word: &str) -> Option<(&str, &'static str)> {
 impl Condition {
     /// Parses a condition with the functions and marks of `vocabulary`.
     pub(crate) fn parse_in(vocabulary: &dyn Vocabulary, text: &str) -> Result<Self, Problem> {
-        if let Some((word, keyword)) = text.split_whitespace().find_map(foreign_operator) {
+        if let Some((word, keyword)) = unquoted_words(text).find_map(foreign_operator) {
             return Err(Problem::with_help(
                 format!("unexpected `{word}` in a condition"),
                 format!("write `{keyword}`"),

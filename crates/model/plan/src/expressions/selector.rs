@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::call::Call;
+use super::call::{Call, quote_name};
 use super::vocabulary::{NameKind, Vocabulary};
 use crate::Problem;
 
@@ -262,8 +262,8 @@ impl fmt::Display for Selector {
                 write!(f, "share-coordinator({group}, {topic}/{partition})")
             }
             Selector::TransactionCoordinator(id) => write!(f, "transaction-coordinator({id})"),
-            Selector::QueueLeader(queue) => write!(f, "leader({queue})"),
-            Selector::QueueFollower(queue) => write!(f, "follower({queue})"),
+            Selector::QueueLeader(queue) => write!(f, "leader({})", quote_name(queue)),
+            Selector::QueueFollower(queue) => write!(f, "follower({})", quote_name(queue)),
             Selector::MetadataLeader => f.write_str("metadata-leader"),
             Selector::Primary => f.write_str("primary"),
             Selector::Standby => f.write_str("standby"),

@@ -30,7 +30,7 @@ impl Plan {
         let topics = self.topics().iter().map(|topic| topic.name.as_str());
         let names = topics.chain(self.queueing().queues.iter().map(|queue| queue.name.as_str()));
         let instance = |name: &str| Instance { name: Some(name.to_owned()), condition: entry.with_name(name) };
-        let mut all: Vec<Instance> = names.filter(|name| matches(&pattern, name)).map(instance).collect();
+        let mut all: Vec<Instance> = select(&pattern, &Vec::from_iter(names)).into_iter().map(instance).collect();
         let bounds = Bounds { plan: self, is_written: &|topic, _| self.has_writer(topic) };
         if all.iter().any(|it| can_fail(&bounds, &it.condition)) {
             all.retain(|it| can_fail(&bounds, &it.condition));
@@ -96,12 +96,20 @@ fn matches(pattern: &str, name: &str) -> bool {
     !is_hidden && has_parts(name, &Vec::from_iter(pattern.split('*')))
 }
 
+/// The names that match. A queue's name may have a `*`, and then stands only for that queue.
+fn select<'n>(pattern: &str, names: &[&'n str]) -> Vec<&'n str> {
+    if let Some(name) = names.iter().find(|name| **name == pattern) {
+        return vec![name];
+    }
+    names.iter().copied().filter(|name| matches(pattern, name)).collect()
+}
+
 /// The names that match.
 ///
 /// # Errors
 /// If there is none. `kind` is the word for them in the message.
 pub fn matching<'n>(pattern: &str, kind: &str, names: &[&'n str]) -> Result<Vec<&'n str>, Problem> {
-    let found: Vec<&str> = names.iter().copied().filter(|name| matches(pattern, name)).collect();
+    let found = select(pattern, names);
     if !found.is_empty() {
         return Ok(found);
     }

@@ -9,6 +9,7 @@ use plan::patterns::{is_pattern, matching};
 use plan::tables::producer::workload::KEYS;
 
 use super::{merge, rates};
+use crate::names::rules::free_name;
 use crate::options::ImportedDeployment;
 use crate::read::cluster;
 use crate::syntax::document::{Item, Node, to_toml};
@@ -128,6 +129,8 @@ struct Destination {
     kind: &'static str,
     name: String,
     partitions: i64,
+    /// Whether a table declares it. Such a queue is in RabbitMQ's default virtual host, even if its name has a `/`.
+    has_table: bool,
 }
 
 fn destinations(document: &Item, report: &mut Report) -> Option<Vec<Destination>> {
@@ -136,11 +139,11 @@ fn destinations(document: &Item, report: &mut Report) -> Option<Vec<Destination>
         for table in document.elements(kind) {
             let partitions = table.get("partitions").and_then(Item::integer).unwrap_or(1);
             let partitions = partitions.clamp(1, limits::INTERNAL_PARTITIONS.into());
-            all.push(Destination { kind, name: name_of(table).to_owned(), partitions });
+            all.push(Destination { kind, name: name_of(table).to_owned(), partitions, has_table: true });
         }
     }
     let further = systems::of_system(cluster::system(document, report)?).further_queues(document, report);
-    all.extend(further.into_iter().map(|name| Destination { kind: "queue", name, partitions: 1 }));
+    all.extend(further.into_iter().map(|name| Destination { kind: "queue", name, partitions: 1, has_table: false }));
     Some(all)
 }
 
@@ -153,10 +156,15 @@ struct Expander {
 }
 
 impl Expander {
+    /// Whether a text has a `*`, and is not the name of a queue.
+    fn is_pattern(&self, text: &str) -> bool {
+        is_pattern(text) && self.destinations.iter().all(|it| it.name != text)
+    }
+
     /// The names that a text stands for.
     fn resolve(&self, kind: &str, item: &Item, report: &mut Report) -> Option<Vec<String>> {
         let text = item.text().unwrap_or_default();
-        if !is_pattern(text) {
+        if !self.is_pattern(text) {
             return Some(vec![text.to_owned()]);
         }
         let declared = |kind: &str| {
@@ -182,7 +190,8 @@ impl Expander {
     fn producers(&mut self, table: &Item, applications: &[Application], report: &mut Report) -> Option<Vec<Item>> {
         let target = KINDS.into_iter().find_map(|kind| Some((kind, table.get(kind)?)));
         // A program writes where it likes, so the reader refuses its pattern.
-        let pattern = target.filter(|(_, item)| item.text().is_some_and(is_pattern) && !is_program(table));
+        let pattern =
+            target.filter(|(_, item)| item.text().is_some_and(|it| self.is_pattern(it)) && !is_program(table));
         let names = match pattern {
             Some((kind, item)) => self.resolve(kind, item, report)?,
             None => vec![target.and_then(|(_, item)| item.text()).unwrap_or_default().to_owned()],
@@ -224,13 +233,15 @@ impl Expander {
         let mut lists: IndexMap<(Option<usize>, Option<String>), Vec<Item>> = IndexMap::new();
         let mut known = BTreeSet::new();
         for entry in table.elements(&key) {
-            let is_matched = entry.text().is_some_and(is_pattern);
+            let is_matched = entry.text().is_some_and(|it| self.is_pattern(it));
             for name in self.resolve(kind, entry, report)? {
                 // The reader reports a name that is listed twice.
                 if !known.insert(name.clone()) && is_matched {
                     continue;
                 }
-                let vhost = name.split_once('/').filter(|_| is_matched && !is_program(table)).map(|(vhost, _)| vhost);
+                let has_table = self.destinations.iter().any(|it| it.name == name && it.has_table);
+                let may_have_vhost = is_matched && !is_program(table) && !has_table;
+                let vhost = if may_have_vhost { name.split_once('/').map(|(vhost, _)| vhost) } else { None };
                 for user in applications_of(table, &name, applications) {
                     let item = Item { span: entry.span, node: Node::Text(name.clone()) };
                     lists.entry((user, vhost.map(str::to_owned))).or_default().push(item);
@@ -260,29 +271,9 @@ impl Expander {
         }
         if suffixes.iter().any(Option::is_some) && !name_of(service).is_empty() {
             let words = Vec::from_iter([name_of(service)].into_iter().chain(suffixes.into_iter().flatten()));
-            part.set("name", Node::Text(self.free_name(&words.join("-"))));
+            part.set("name", Node::Text(free_name(&words.join("-"), &mut self.names)));
         }
         part
-    }
-
-    /// A valid name of a service that is like `wanted`, and not in use.
-    fn free_name(&mut self, wanted: &str) -> String {
-        /// The room for a number that makes the name unique.
-        const SPARE_LENGTH: usize = 8;
-        let valid = wanted.chars().map(|it| if it.is_ascii_alphanumeric() || ".-".contains(it) { it } else { '_' });
-        let mut stem: String = valid.take(limits::NAME_LENGTH - SPARE_LENGTH).collect();
-        // NAME-1 is the name of a node.
-        if let Some((head, number)) = stem.rsplit_once('-').filter(|(_, it)| it.bytes().all(|it| it.is_ascii_digit())) {
-            stem = format!("{head}_{number}");
-        }
-        let mut name = stem.clone();
-        for number in 2.. {
-            if self.names.insert(name.clone()) {
-                break;
-            }
-            name = format!("{stem}_{number}");
-        }
-        name
     }
 }
 

@@ -36,6 +36,9 @@ pub(crate) trait Naming {
         Ok(())
     }
 
+    /// Checks that the broker accepts this name for a topic, a queue or an exchange.
+    fn check_destination_name(&self, name: &str) -> Result<(), Problem>;
+
     /// The help for `QUEUE/NUMBER` in place of a queue.
     fn partition_help(&self, queue: &str) -> String {
         format!("a queue has no partitions: write `{queue}`")

@@ -6,6 +6,11 @@ use plan::{ExchangeType, Problem};
 use super::Names;
 
 impl Names {
+    /// The two parts of `VHOST/NAME`, if the name begins with a virtual host other than the default one.
+    pub(crate) fn split_vhost<'a>(&'a self, name: &'a str) -> Option<(&'a str, &'a str)> {
+        self.vhosts.iter().find_map(|vhost| Some((vhost.as_str(), name.strip_prefix(vhost)?.strip_prefix('/')?)))
+    }
+
     pub(crate) fn check_queue(&self, name: &str) -> Result<(), Problem> {
         self.check_queue_or("queue", name, &[])
     }
@@ -30,7 +35,7 @@ impl Names {
         }
         let queues = self.queues.iter().chain(&self.subscriptions).map(String::as_str);
         let problem = unknown(kind, name, queues.chain(others.iter().copied()));
-        Err(match name.split_once('/') {
+        Err(match name.rsplit_once('/').filter(|(_, index)| *index == "*" || index.parse::<u32>().is_ok()) {
             None if self.topics.contains_key(name) => {
                 Problem::with_help(problem.message, format!("that is a topic; its subscriptions are named NODE:{name}"))
             }

@@ -1,5 +1,7 @@
 //! Checks the form of a name that a scenario declares.
 
+use std::collections::BTreeSet;
+
 use plan::{Problem, limits};
 
 use super::dialect::Naming;
@@ -23,15 +25,38 @@ pub(crate) fn check_name(name: &str) -> Result<(), Problem> {
     }
 }
 
-/// Validates the name of a queue or an exchange, or of a topic of ActiveMQ. Libraries put further characters there, as MassTransit does
-/// in `Namespace:Type`.
-pub(crate) fn check_destination_name(name: &str) -> Result<(), Problem> {
-    check_name(&name.replace([':', '@'], "_")).map_err(|_| {
-        let max = limits::NAME_LENGTH;
-        Problem::new(format!(
-            "invalid name `{name}`: use letters, digits, `.`, `:`, `@`, `_` and `-`, at most {max} characters"
-        ))
-    })
+/// Checks what the names of all queue brokers' destinations have in common. `max_bytes` is the broker's limit.
+pub(crate) fn check_queue_name(name: &str, max_bytes: usize) -> Result<(), Problem> {
+    if !(1..=max_bytes).contains(&name.len()) || name.contains(char::is_control) {
+        let name = name.escape_debug();
+        Err(Problem::new(format!(
+            "invalid name `{name}`: it must have 1 to {max_bytes} bytes, and no control character"
+        )))
+    } else if name.contains("{k}") {
+        Err(Problem::new(format!("invalid name `{name}`: `{{k}}` is a placeholder of routing keys")))
+    } else {
+        Ok(())
+    }
+}
+
+/// Returns a valid name of a service that is like `wanted` and not among `used`, and adds it there.
+pub(crate) fn free_name(wanted: &str, used: &mut BTreeSet<String>) -> String {
+    /// The room for a number that makes the name unique.
+    const SPARE_LENGTH: usize = 8;
+    let valid = wanted.chars().map(|it| if it.is_ascii_alphanumeric() || ".-".contains(it) { it } else { '_' });
+    let mut stem: String = valid.take(limits::NAME_LENGTH - SPARE_LENGTH).collect();
+    // NAME-1 is the name of a node.
+    if let Some((head, number)) = stem.rsplit_once('-').filter(|(_, it)| it.bytes().all(|it| it.is_ascii_digit())) {
+        stem = format!("{head}_{number}");
+    }
+    let mut name = stem.clone();
+    for number in 2.. {
+        if used.insert(name.clone()) {
+            break;
+        }
+        name = format!("{stem}_{number}");
+    }
+    name
 }
 
 /// Checks that a selector with the name of a client or a stub has no other meaning.

@@ -1,10 +1,10 @@
 //! Accepts the topics and queues that a scenario leaves to its programs.
 
 use plan::diagnostic::nearest;
+use plan::patterns::is_pattern;
 use plan::{Plan, Problem, Terms};
 
 use super::Names;
-use super::rules::check_destination_name;
 use crate::syntax::document::Item;
 
 /// Whether a service of the document has a `command`.
@@ -17,10 +17,14 @@ pub(crate) fn has_programs(document: &Item) -> bool {
 impl Names {
     /// Accepts a topic or queue that `declared` refuses, if a program may create it. The run then checks that one does.
     pub(crate) fn or_undeclared(&self, name: &str, declared: Result<(), Problem>) -> Result<(), Problem> {
-        let has_other_meaning = self.topics.contains_key(name) || self.facts.contains(name);
+        let is_partition = name
+            .rsplit_once('/')
+            .is_some_and(|(queue, index)| self.queues.contains(queue) && index.parse::<u32>().is_ok());
+        let has_other_meaning =
+            self.topics.contains_key(name) || self.facts.contains(name) || is_pattern(name) || is_partition;
         declared.or_else(|problem| {
-            let local = self.vhosts.iter().find_map(|vhost| name.strip_prefix(vhost)?.strip_prefix('/'));
-            if !self.has_programs || has_other_meaning || check_destination_name(local.unwrap_or(name)).is_err() {
+            let local = self.split_vhost(name).map_or(name, |(_, local)| local);
+            if !self.has_programs || has_other_meaning || self.dialect.check_destination_name(local).is_err() {
                 return Err(problem);
             }
             self.undeclared.borrow_mut().insert(name.to_owned());

@@ -1,10 +1,13 @@
 //! Writes the commented scenario of `odradek new --command`.
 
+use std::collections::BTreeSet;
+
 use indexmap::IndexSet;
 use plan::Terms;
 use plan::write::{string_array, text};
 
 use crate::help::templates::{Lines, ProgramTemplate, TemplateParts};
+use crate::names::rules::free_name;
 use crate::systems;
 
 const ORDERED_FLOW_COMMENT: &str =
@@ -95,10 +98,11 @@ impl ProgramTemplate {
     }
 
     fn inputs(&self, is_ordered: bool, out: &mut Lines) {
+        let mut services = BTreeSet::from([self.name.clone()]);
         for name in self.reads.iter().collect::<IndexSet<_>>() {
             out.add("");
             out.commented("[[producer]]", "the input; change `fields` to what your service expects");
-            out.add(format!("name   = {}", text(&format!("{}-source", name.replace([':', '@'], "-")))));
+            out.add(format!("name   = {}", text(&free_name(&format!("{name}-source"), &mut services))));
             out.add(format!("{}  = {}\nrate   = \"5/s\"", self.destination(), text(name)));
             (self.parts().input_fields)(name, is_ordered, out);
         }

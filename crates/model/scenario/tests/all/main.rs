@@ -6,6 +6,7 @@ mod callers;
 mod chaos;
 mod conditions;
 mod content;
+mod destination_names;
 mod docs;
 mod endpoints;
 mod errors;

@@ -17,7 +17,7 @@ declare_keys! {
 
     /// The keys that `[[queue]]` has with every queue broker.
     pub mod queue {
-        /// The queue's name: letters, digits, `.`, `:`, `@`, `_` and `-`.
+        /// The queue's name: any that the broker accepts.
         NAME("name", example = r#""mail""#): String, required => name;
     }
 
@@ -93,7 +93,7 @@ declare_keys! {
 
     /// The keys of `[[exchange]]`.
     pub mod exchange {
-        /// The exchange's name: letters, digits, `.`, `:`, `@`, `_` and `-`.
+        /// The exchange's name: any that the broker accepts.
         NAME("name", example = r#""orders""#): String, required;
         /// The rule by which bindings match: "direct", the default, "fanout", "topic", "headers", or "x-local-random",
         /// which chooses one bound classic queue on the publisher's broker.
@@ -104,7 +104,7 @@ declare_keys! {
 
     /// The keys of ActiveMQ's `[[topic]]`, which is a fanout exchange.
     pub mod activemq_topic {
-        /// The topic's name: letters, digits, `.`, `:`, `@`, `_` and `-`.
+        /// The topic's name: any that the broker accepts.
         NAME("name", example = r#""orders""#): String, required;
     }
 }

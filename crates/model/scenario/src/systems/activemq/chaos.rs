@@ -39,7 +39,7 @@ impl Generator for FaultGenerator<'_> {
             return None;
         }
         let text = match (self.stream.below(3), plan.queueing().declared_queues().next()) {
-            (0, Some(queue)) => format!("leaderless({}) > 0s", queue.name),
+            (0, Some(queue)) => format!("leaderless({}) > 0s", plan::quote_name(&queue.name)),
             (1, _) => "retried".to_owned(),
             _ => "leader-changed".to_owned(),
         };

@@ -59,6 +59,10 @@ impl Naming for ActiveMqDialect {
         format!("write `{queue}`")
     }
 
+    fn check_destination_name(&self, name: &str) -> Result<(), Problem> {
+        read::check_destination_name(name)
+    }
+
     fn check_flow_end(&self, names: &Names, name: &str) -> Result<(), Problem> {
         names.check_any_queue(name)
     }

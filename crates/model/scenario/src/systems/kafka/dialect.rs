@@ -69,6 +69,17 @@ impl Naming for KafkaDialect {
         programs::check_observable(names, function, target)
     }
 
+    /// The rule of Kafka's `Topic.validate`.
+    fn check_destination_name(&self, name: &str) -> Result<(), Problem> {
+        let max = plan::limits::TOPIC_NAME_LENGTH;
+        if crate::names::rules::is_valid_name(name) && name.len() <= max {
+            return Ok(());
+        }
+        Err(Problem::new(format!(
+            "invalid topic name: use letters, digits, `.`, `_` and `-`, at most {max} characters"
+        )))
+    }
+
     fn check_flow_end(&self, names: &Names, name: &str) -> Result<(), Problem> {
         match is_internal(name) {
             true => Err(Problem::new(format!("`{name}` is an internal topic"))),

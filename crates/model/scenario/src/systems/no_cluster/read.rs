@@ -66,8 +66,12 @@ impl Naming for NoCluster {
         Err(needs_cluster(subject, &format!("use {} or done(FAULT)", counts.join(", "))))
     }
 
-    fn check_flow_end(&self, _: &Names, name: &str) -> Result<(), Problem> {
+    fn check_destination_name(&self, name: &str) -> Result<(), Problem> {
         Err(needs_cluster(format_args!("the topic or queue `{name}`"), "write \"fact(NAME)\""))
+    }
+
+    fn check_flow_end(&self, _: &Names, name: &str) -> Result<(), Problem> {
+        self.check_destination_name(name)
     }
 }
 

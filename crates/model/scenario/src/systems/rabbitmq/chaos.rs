@@ -39,7 +39,7 @@ impl Generator for FaultGenerator<'_> {
         }
         let index = self.stream.below(queues.len() as u64) as usize;
         self.trigger_queue = Some(index);
-        let queue = &queues[index].name;
+        let queue = plan::quote_name(&queues[index].name);
         let text = match self.stream.below(3) {
             0 => format!("leaderless({queue}) > 0s"),
             1 => format!("redelivered({queue}) >= {}", self.stream.between(1, 10)),

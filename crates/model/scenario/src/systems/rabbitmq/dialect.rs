@@ -48,6 +48,12 @@ impl Naming for RabbitMqDialect {
         node.means_metadata_node().then(|| node.with_help(help))
     }
 
+    /// A name is a short string of AMQP. The broker removes its line breaks, and enforces none of the specification's other rules
+    /// (`check_name` in rabbit_channel.erl).
+    fn check_destination_name(&self, name: &str) -> Result<(), Problem> {
+        crate::names::rules::check_queue_name(name, u8::MAX.into())
+    }
+
     fn check_flow_end(&self, names: &Names, name: &str) -> Result<(), Problem> {
         names.check_any_queue(name)
     }

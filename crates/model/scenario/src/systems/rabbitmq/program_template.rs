@@ -32,7 +32,7 @@ fn destinations(template: &ProgramTemplate, out: &mut Lines) {
 fn phases_and_faults(template: &ProgramTemplate, out: &mut Lines) {
     out.chaos(35);
     out.add("settle = \"70s\"");
-    let leader = |queue: &String| format!("leader({queue})");
+    let leader = |queue: &String| plan::Selector::QueueLeader(queue.clone()).to_string();
     if let Some(output) = template.output().map(leader) {
         out.fault(OUTPUT_WAITS, 1, "isolate", &format!("node = {}\nfor  = \"10s\"", text(&output)));
     }

@@ -10,7 +10,7 @@ use plan::tables::cluster;
 use plan::tables::queue::topology::{activemq_topic, queue};
 use plan::{Cluster, DEAD_LETTER_QUEUE, Exchange, ExchangeType, Machines, Problem, Queueing, STORE_NODE};
 
-use crate::names::rules::check_destination_name;
+use crate::names::rules::check_queue_name;
 use crate::read::config::setting_span;
 use crate::read::dialect::Deployment;
 use crate::read::reader::Reader;
@@ -71,11 +71,28 @@ fn declare_destination(reader: &mut Reader, kind: &str, Spanned { value: name, s
     }
 }
 
-fn check_destination(reader: &Reader, kind: &str, name: &str) -> Result<(), Problem> {
+/// Accepts each text that `ActiveMQDestination.createDestination` takes for the whole name of one destination.
+pub(super) fn check_destination_name(name: &str) -> Result<(), Problem> {
+    /// The limit of the built-in broker. The original has none of its own.
+    const MAX_BYTES: usize = 1024;
+    const PREFIXES: [&str; 4] = ["queue://", "topic://", "temp-queue://", "temp-topic://"];
+    check_queue_name(name, MAX_BYTES)?;
+    let invalid = |help: String| Err(Problem::with_help(format!("invalid name `{name}`"), help));
     if name.contains(['*', '>', ',']) {
         let message = "a scenario cannot use wildcards or composite destinations";
-        return Err(Problem::with_help(message, format!("write one [[{kind}]] for each name")));
+        Err(Problem::with_help(message, "write one table for each name"))
+    } else if name.contains('?') {
+        invalid("ActiveMQ reads `?` as the start of a destination's options: leave them out".into())
+    } else if name.trim_matches(' ') != name {
+        invalid("ActiveMQ removes the spaces around a name: leave them out".into())
+    } else if let Some(prefix) = PREFIXES.iter().find(|prefix| name.starts_with(**prefix)) {
+        invalid(format!("`{prefix}` is not part of the name: leave it out"))
+    } else {
+        Ok(())
     }
+}
+
+fn check_destination(reader: &Reader, kind: &str, name: &str) -> Result<(), Problem> {
     check_destination_name(name)?;
     let is_queue = reader.names.queues.contains(name);
     if kind == "topic" && name.starts_with("ActiveMQ.Advisory.") {

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use plan::tables::kafka::topic::keys;
 use plan::{Machines, Problem, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC, Topic, limits};
 
-use crate::names::rules::is_valid_name;
 use crate::read::reader::Reader;
 use crate::table::Table;
 
@@ -14,13 +13,7 @@ pub(crate) fn topics(reader: &mut Reader, root: &mut Table<'_>, cluster: &Machin
     for mut table in root.tables("topic", &mut reader.report) {
         let topic = topic(reader, &mut table, cluster);
         if let Some(name) = table.given(keys::NAME, &topic.name) {
-            if !is_valid_name(&name.value) || name.value.len() > limits::TOPIC_NAME_LENGTH {
-                let max = limits::TOPIC_NAME_LENGTH;
-                let problem = Problem::new(format!(
-                    "invalid topic name: use letters, digits, `.`, `_` and `-`, at most {max} characters"
-                ));
-                reader.report.error(name.span, problem);
-            }
+            reader.report.check(name.span, reader.names.dialect.check_destination_name(&name.value));
             if reader.names.topics.insert(name.value.clone(), topic.partitions).is_some() {
                 reader.report.error(name.span, Problem::new(format!("duplicate topic `{}`", name.value)));
             }

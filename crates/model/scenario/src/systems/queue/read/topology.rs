@@ -7,7 +7,6 @@ use plan::tables::queue::topology::{binding, exchange, queue, rabbitmq_queue};
 use plan::{Binding, Exchange, ExchangeType, Problem, Queue, limits};
 
 use super::{check_headers, check_short_string, require_one_of};
-use crate::names::rules::check_destination_name;
 use crate::read::reader::Reader;
 use crate::table::Table;
 use crate::table::values::Spanned;
@@ -22,7 +21,13 @@ pub(crate) fn tables<'d>(reader: &mut Reader, root: &mut Table<'d>, key: &'stati
 }
 
 fn check_declared_name(reader: &mut Reader, name: &Spanned<String>) {
-    reader.report.check(name.span, check_destination_name(&name.value));
+    reader.report.check(name.span, reader.names.dialect.check_destination_name(&name.value));
+    if let Some((vhost, local)) = reader.names.split_vhost(&name.value) {
+        let message = format!("`{}` stands for `{local}` in the virtual host `{vhost}`", name.value);
+        let help =
+            "the tables belong to the default virtual host: declare it in `definitions`, or let a program declare it";
+        reader.report.error(name.span, Problem::with_help(message, help));
+    }
     if name.value.starts_with("amq.") {
         let help = "choose another name; the standard exchanges such as amq.topic need no declaration";
         reader.report.error(name.span, Problem::with_help("the prefix `amq.` is reserved for the broker", help));

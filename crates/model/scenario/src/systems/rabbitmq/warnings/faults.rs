@@ -26,7 +26,7 @@ fn no_follower(plan: &Plan, fault: &Fault) -> Option<Problem> {
     }
     classic.map(|queue| {
         let message = format!("the classic queue `{}` has no follower, so the selector finds no node", queue.name);
-        Problem::with_help(message, format!("write `leader({})`, or a broker's name", queue.name))
+        Problem::with_help(message, format!("write `leader({})`, or a broker's name", plan::quote_name(&queue.name)))
     })
 }
 
