@@ -131,7 +131,7 @@ fn a_program_that_spins_or_blocks_is_an_error() {
         script.finish(script.command().env("ODRADEK_SPIN_SECONDS", "0.4").output().unwrap())
     };
     run("spins", "echo waiting; ./client spin")
-        .assert_ends(3, &["ERROR: app-0: the program used 0.4 s of CPU time", "\"waiting\""]);
+        .assert_ends(3, &["ERROR: app-0: the program used 0.4 s of CPU time", "Its thread was in main", "\"waiting\""]);
     run("blocks", "./client block").assert_ends(3, &["ERROR: app-0: the program waits in the system call"]);
 }
 

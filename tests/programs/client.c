@@ -11,6 +11,7 @@
 //   client ignore HOST PORT listens; closes each connection after a second without reading it
 //   client http HOST PORT   listens; responds to each request with status 204
 //   client spin             loops without a system call
+//   client await            counts until another process sets a flag after 3 ms, and prints the count
 //   client block            waits for a lock that it holds itself
 //   client forbid COMMAND   runs a command on a machine that forbids ptrace
 #include <errno.h>
@@ -130,7 +131,16 @@ static void keep_alive(int fd) {
     check(setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &(int){2}, 4));
 }
 
+static int await_flag(void) {
+    volatile int *flag = mmap(0, sizeof *flag, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (!fork()) return usleep(3000), *flag = 1, 0;
+    long passes = 0;
+    while (!*flag) passes++;
+    return printf("%ld passes\n", passes), 0;
+}
+
 int main(int count, char **words) {
+    if (!strcmp(words[1], "await")) return await_flag();
     if (!strcmp(words[1], "spin"))
         for (volatile int turns = 0;; turns ^= 1) {}
     if (!strcmp(words[1], "block")) check(dup2(syscall(SYS_memfd_create, "lock", 0), 9));

@@ -170,7 +170,7 @@ fn a_service_that_keeps_a_connection_or_a_process_for_each_input_exceeds_its_gro
 }
 
 #[test]
-fn with_short_reads_a_large_frame_arrives_in_segments() {
+fn with_short_reads_a_large_frame_arrives_in_pieces() {
     let script = "exec 3<>/dev/tcp/localhost/61613
         printf 'CONNECT\\naccept-version:1.2\\n\\n\\0SUBSCRIBE\\nid:1\\ndestination:/queue/orders\\n\\n\\0' >&3
         dd bs=65536 of=/dev/null count=12 <&3 2>&1 | grep -o '^[0-9]* bytes'; sleep 999";
@@ -183,6 +183,18 @@ fn with_short_reads_a_large_frame_arrives_in_segments() {
     };
     assert!(bytes_in_twelve_reads("") > 90_000);
     assert!(bytes_in_twelve_reads("network.short_reads = true") < 45_000);
+}
+
+#[test]
+#[ignore = "slow"]
+fn with_short_reads_a_client_that_takes_a_read_for_a_frame_fails_and_one_that_buffers_passes() {
+    let scenario = format!("network.short_reads = true\n{}", SCENARIO.replace("1/s", "10/s"));
+    let one_read = "frame=$(dd bs=65536 count=1 status=none <&3 | tr -d '\\0')";
+    let naive = service("").replace("read -r -d '' frame <&3", one_read);
+    run("short-reads-whole", &naive, &scenario.replace("short_reads = true", "short_reads = false"))
+        .assert_ends(0, &[]);
+    run("short-reads-naive", &naive, &scenario).assert_ends(1, &["no output"]);
+    run("short-reads-buffered", &service(""), &scenario).assert_ends(0, &["PASS"]);
 }
 
 #[test]

@@ -31,6 +31,15 @@ fn a_stub_with_tls_serves_https_by_each_of_its_names_and_a_seed_repeats() {
 
 #[test]
 #[ignore = "slow"]
+fn handshakes_and_responses_survive_short_reads() {
+    let script = format!("./client produce o-7; for i in $(seq 12); do {CHARGE} | {CLIENT} pay 443; done");
+    let run = run("https-short-reads", &script, &format!("network.short_reads = true\n{}", with_stub("tls = true")));
+    run.assert_ends(0, &["PASS"]);
+    assert_eq!(run.lines().iter().filter(|line| *line == "HTTP/1.1 200 OK").count(), 12);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_program_writes_more_than_its_send_buffer() {
     let body = "head -c 900000 /dev/zero";
     let requests = r"printf 'POST /charge/o-7 HTTP/1.1\r\nConnection: close\r\nContent-Length: 900000\r\n\r\n'";

@@ -42,6 +42,8 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
         seed: host.entropy("program").below(u64::MAX),
         has_other_random_bytes: plan.learning == Some(plan::Learning::OtherRandomNumbers),
         spin_limit: spin_limit(if plan.server(&program.service).is_some() { SERVER_SPIN_LIMIT } else { SPIN_LIMIT })?,
+        // A plan has no loops of servers, original brokers and health checks.
+        loops: node.owner.is_none().then(|| program.loops.iter().map(to_loop).collect()),
     };
     if let Some(container) = &node.container {
         let started = tracer::Program::start_in_container(&options, &folder.overlay, &container.process);
@@ -58,6 +60,10 @@ pub fn start(host: &Host, run: &RunContext, node: &Node, folder: &Folder) -> Res
     }
     let start = if node.owner.is_some() { tracer::Program::start_as_ordinary_user } else { tracer::Program::start_in };
     start(&options, &folder.overlay).map_err(|error| Failure::of_start(program, &error))
+}
+
+fn to_loop((address, wait): (&u64, &plan::Duration)) -> tracer::Loop {
+    tracer::Loop { address: *address, longest_wait: Duration::from_nanos(wait.nanos()) }
 }
 
 /// The variables that a node's program has unless the scenario sets them.

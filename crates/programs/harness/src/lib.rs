@@ -44,6 +44,8 @@ use sorted::Map;
 use trace::{EventId, EventKind, Name};
 use tracer::Cache;
 
+pub use processes::FoundLoop;
+
 pub use self::component::components;
 pub use self::declarations::{on_conflict, was_declared};
 pub use self::launch::inherited as inherited_variables;
@@ -78,6 +80,8 @@ pub(crate) struct Programs {
     inspector: inspection::Inspector,
     /// The provisional queue whose declaration by a program has ended the run.
     pub conflicting_queue: RefCell<Option<String>>,
+    /// The loop in which a program has spun, which has ended the run.
+    found_loop: RefCell<Option<FoundLoop>>,
     /// The node whose failure has ended the run.
     failed_node: Cell<Option<Name>>,
     /// The first protocol error of each service that has made one.
@@ -126,6 +130,11 @@ impl Processes for TracedProcesses {
 impl Programs {
     fn node(&self, name: Name) -> Option<Rc<Node>> {
         self.nodes.borrow().get(&name).cloned()
+    }
+
+    /// Whether the run must start again with another plan.
+    fn needs_another_attempt(&self) -> bool {
+        self.conflicting_queue.borrow().is_some() || self.found_loop.borrow().is_some()
     }
 
     fn masker(&self) -> &plan::secrets::Masker {
@@ -256,6 +265,8 @@ pub struct ProgramResults {
     pub unreached: Vec<flows::Unreached>,
     /// The provisional queue that a program declared differently. The run must be repeated without it.
     pub conflicting_queue: Option<String>,
+    /// The loop in which a program has spun. The run must be repeated with it.
+    pub found_loop: Option<FoundLoop>,
     /// `None` unless the run has reached the moment of an inspection.
     pub inspected: Option<stacks::Inspected>,
 }
@@ -271,8 +282,16 @@ impl ProgramResults {
             state.steps.peers.take().iter().map(|(service, peer)| (service.to_string(), peer.to_string())).collect();
         inventory.problems.extend(recording.abort.iter().map(|abort| (String::new(), abort.message())));
         let conflicting_queue = run.programs().conflicting_queue.take();
+        let found_loop = run.programs().found_loop.take();
         let inspected = run.programs().inspector.result.take();
         let unreached = std::mem::take(&mut inventory.unreached);
-        ProgramResults { log, inventory: plan.learning.map(|_| inventory), unreached, conflicting_queue, inspected }
+        ProgramResults {
+            log,
+            inventory: plan.learning.map(|_| inventory),
+            unreached,
+            conflicting_queue,
+            found_loop,
+            inspected,
+        }
     }
 }

@@ -355,7 +355,7 @@ impl Node {
         for text in failure.texts_mut() {
             *text = run.programs().masker().hide(std::mem::take(text));
         }
-        if run.plan.learning.is_some() && self.owner.is_none() && run.programs().conflicting_queue.borrow().is_none() {
+        if run.plan.learning.is_some() && self.owner.is_none() && !run.programs().needs_another_attempt() {
             return self.give_up(run, cause, failure.message());
         }
         let event = match &failure {

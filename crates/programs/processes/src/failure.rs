@@ -137,13 +137,15 @@ impl Failure {
 
     /// The failure for a program that the tracer cannot continue, which says nothing about the service's correctness.
     pub fn of_step(node: &str, error: &tracer::Error, log: &ProgramLog) -> Failure {
+        let allow_more = format!("If the computation or the wait ends later, allow more seconds with {SPIN_VARIABLE}");
         let (problem, help) = match error {
-            tracer::Error::Spins(_) => (
+            tracer::Error::Spins(spin) => (
                 "spins",
-                format!(
-                    "Simulated time stands still while a program computes: add a sleep to a loop that waits for another \
-                     thread, or allow more seconds with {SPIN_VARIABLE}"
-                ),
+                if spin.stack.is_empty() {
+                    allow_more
+                } else {
+                    format!("Its thread was in {}. {allow_more}", crate::describe_stack(&spin.stack))
+                },
             ),
             tracer::Error::Blocked(_) => (
                 "blocks",

@@ -19,6 +19,7 @@ mod outputs;
 mod path_replacement;
 mod repeats;
 mod short_reads;
+mod spins;
 
 pub use self::base_checkout::BaseCheckout;
 pub use self::bit_rot::BitRot;
@@ -36,3 +37,4 @@ pub use self::log::{NodeOutput, OutputLine, ProgramLog, ProgramWarning};
 pub use self::outputs::{IGNORE_ALL, is_output};
 pub use self::repeats::Repeats;
 pub use self::short_reads::ShortReads;
+pub use self::spins::{FoundLoop, describe_stack};

@@ -56,7 +56,7 @@ pub struct ProgramWarning {
     /// The node of the program or the stub.
     pub node: String,
     /// The kind of problem: `address-refused`, `loopback-only`, `unreachable`,
-    /// `unknown-call`, `unseeded-random`, `bad-protocol`, `openwire`, `repeated-error`,
+    /// `unknown-call`, `unseeded-random`, `not-repeatable`, `bad-protocol`, `openwire`, `repeated-error`,
     /// `removed-request`, `unserved-request`, `sigterm-not-forwarded`,
     /// `hidden-path`, `old-temporary-file`, `output-omitted`, `killed-after-grace`, `mapped-file` or, for a stub, `unknown-route`,
     /// `bad-request`, `unknown-registry-route`, `unchecked-compatibility`, `unreadable-schema`, `unreadable-body`,

@@ -1,7 +1,8 @@
 //! Defines the reasons why a program cannot be started or continued.
 
 use std::io;
-use std::time::Duration;
+
+use crate::Spin;
 
 /// A reason why a program cannot be started or continued. A program that exits or crashes is not an error.
 #[derive(Debug, thiserror::Error)]
@@ -28,9 +29,9 @@ pub enum Error {
         /// The operating system's error.
         source: io::Error,
     },
-    /// A thread computed for this much CPU time without waiting or reading the clock.
-    #[error("the program used {} s of CPU time without waiting or reading the clock", .0.as_secs_f64())]
-    Spins(Duration),
+    /// A thread computed for too long without waiting or reading the clock.
+    #[error("the program used {} s of CPU time without waiting or reading the clock", .0.limit.as_secs_f64())]
+    Spins(Spin),
     /// A thread waits in the kernel for something that the simulation does not know of, such as the lock of a file outside its own folders.
     #[error("the program waits in the system call `{0}` for something outside the simulation")]
     Blocked(String),

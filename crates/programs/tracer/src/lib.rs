@@ -24,8 +24,8 @@ pub use file_server::{FileRequest, FileResponse, FileServer};
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 pub use linux::{Cache, Overlay, Program};
 pub use types::{
-    Access, Action, CacheUsage, Clock, ConnectError, ConnectionId, Exit, Input, ListeningPort, Next, Options, Output,
-    Runtime, SocketReport, SocketTimeouts, StackDump, Step, Stream, Watcher,
+    Access, Action, CacheUsage, Clock, ConnectError, ConnectionId, Exit, Input, ListeningPort, Loop, Next, Options,
+    Output, Runtime, SocketReport, SocketTimeouts, Spin, StackDump, Step, Stream, Watcher,
 };
 #[cfg(not(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64"))))]
 pub use unsupported::{Cache, Overlay, Program};

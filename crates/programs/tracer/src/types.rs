@@ -27,6 +27,29 @@ pub struct Options {
     pub has_other_random_bytes: bool,
     /// The CPU time after which a thread that neither waits nor reads the clock is [`Error::Spins`](crate::Error::Spins).
     pub spin_limit: Duration,
+    /// The loops in which threads yield: each [`Spin::remedy`] of the earlier attempts. `None` if the caller cannot make another
+    /// attempt, so that such a loop gives [`Output::NotRepeatable`].
+    pub loops: Option<Vec<Loop>>,
+}
+
+/// A loop in which a thread may wait for another without a system call.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Loop {
+    /// The address of an instruction that each pass runs.
+    pub address: u64,
+    /// The simulated time after which a thread in the loop no longer yields.
+    pub longest_wait: Duration,
+}
+
+/// A thread that has neither waited nor read the clock.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Spin {
+    /// The CPU time that the thread has used.
+    pub limit: Duration,
+    /// The names of the innermost function and of its callers, as far as they are known.
+    pub stack: Vec<String>,
+    /// The entry of [`Options::loops`] with which another attempt may get further. It replaces one with the same address.
+    pub remedy: Option<Loop>,
 }
 
 /// A reading of the caller's clocks.
@@ -154,6 +177,8 @@ pub enum Output {
         /// Whether the program may change the file.
         for_writing: bool,
     },
+    /// A thread with this [stack](Spin::stack) spins, and from now on real time decides where threads yield. Reported once.
+    NotRepeatable(Vec<String>),
 }
 
 /// The way in which a run depends on a path of the host.

@@ -6,7 +6,7 @@ use outcome::{Conclusion, ViolationRecord};
 use plan::Plan;
 use results::explanation::{Explanation, worst_violation};
 use runner::{Job, Report, Worker};
-use sim::retries::Retry;
+use sim::retries::{Retry, in_force};
 use similar::{Algorithm, DiffTag, capture_diff_slices};
 
 /// The number of inputs that may be needed together.
@@ -100,7 +100,7 @@ impl Runs<'_> {
             Length::Planned => {}
             Length::Full => phases.ends_early = false,
         }
-        let retries = self.first.outcome.retries.rsplit(|retry| !retry.is_of_simulation()).next().unwrap_or_default();
+        let retries = in_force(&self.first.outcome.retries);
         let is_kept = |retry: &&Retry| length == Length::Full || !matches!(retry, Retry::LongerSettle(_));
         // With the cache, a crash loop would be repeated from the start.
         let is_cached = length == Length::Short || odd.is_empty() || !self.first.fails_at_start();

@@ -21,7 +21,7 @@ mod tests;
 
 /// The loop that repeats a run, for callers that have reasons of their own.
 pub mod retries {
-    pub use crate::retry::{Attempt, Retry, repeat};
+    pub use crate::retry::{Attempt, Retry, add_loops, in_force, repeat};
     pub use crate::simulated::attempt;
 }
 

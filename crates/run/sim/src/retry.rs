@@ -3,6 +3,8 @@
 use std::ops::ControlFlow;
 
 use harness::conclude::Extension;
+use plan::Plan;
+use program_harness::FoundLoop;
 use serde::{Deserialize, Serialize};
 
 /// The reason why an attempt does not give the result. The reasons so far decide how the next attempt runs.
@@ -17,6 +19,8 @@ pub enum Retry {
     FullLength,
     /// A program declared this provisional queue differently, so the scenario's declaration is left out.
     ProvisionalQueue(String),
+    /// A thread of a program has spun in this loop, in which it now yields.
+    Spin(FoundLoop),
     /// The attempt used checkpoints, and has failed or is in the sample that is confirmed from the start.
     ConfirmCheckpoints,
     /// A trial that may end early has failed. A service may have been waiting before a retry, so it gets all of settle.
@@ -26,9 +30,34 @@ pub enum Retry {
 }
 
 impl Retry {
-    /// Whether the simulation itself finds this reason. After any other, the next attempt forgets what earlier ones have found.
+    /// Whether the simulation itself finds this reason. The caller of an attempt handles any other.
     pub fn is_of_simulation(&self) -> bool {
-        matches!(self, Retry::FindingInBatch | Retry::FullLength | Retry::LongerSettle(_) | Retry::ProvisionalQueue(_))
+        matches!(
+            self,
+            Retry::FindingInBatch
+                | Retry::FullLength
+                | Retry::LongerSettle(_)
+                | Retry::ProvisionalQueue(_)
+                | Retry::Spin(_)
+        )
+    }
+}
+
+/// The reasons that the simulation must follow in the next attempt. After a reason of its caller it forgets what earlier attempts have
+/// found, except for the loops, which take long to find.
+pub fn in_force(retries: &[Retry]) -> Vec<Retry> {
+    let start = retries.iter().rposition(|retry| !retry.is_of_simulation()).unwrap_or(0);
+    let (earlier, later) = retries.split_at(start);
+    let loops = earlier.iter().filter(|retry| matches!(retry, Retry::Spin(_)));
+    loops.chain(later.iter().filter(|retry| retry.is_of_simulation())).cloned().collect()
+}
+
+/// Adds the loops among the reasons to a plan, which then repeats the run without finding them again.
+pub fn add_loops(plan: &mut Plan, retries: &[Retry]) {
+    for retry in retries {
+        if let Retry::Spin(found) = retry {
+            found.add_to(plan);
+        }
     }
 }
 

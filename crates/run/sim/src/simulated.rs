@@ -93,6 +93,13 @@ pub(crate) fn simulate(
                 extensions.clear();
                 warnings.insert(0, provisional_queue_warning(queue));
             }
+            Retry::Spin(found) => {
+                found.add_to(&mut plan);
+                extensions.clear();
+                let warning = Warning::new("spin", &found.service, found.describe());
+                warnings.retain(|earlier: &Warning| earlier.signature != warning.signature);
+                warnings.insert(0, warning);
+            }
             other => unreachable!("the caller handles {other:?}"),
         }
     }
@@ -134,6 +141,9 @@ pub(crate) fn simulate(
     let Some(mut simulated) = simulated else { return Ok(Attempt::Continue(Retry::FindingInBatch)) };
     if let Some(Abort::BadInput(error)) = simulated.recording.abort {
         return Err(RunError::Program(error.describe("service")));
+    }
+    if let Some(found) = simulated.programs.found_loop.take() {
+        return Ok(Attempt::Continue(Retry::Spin(found)));
     }
     let longer = simulated.recording.needed_extension().map(Retry::LongerSettle);
     if let Some(retry) = longer.or(simulated.programs.conflicting_queue.take().map(Retry::ProvisionalQueue)) {

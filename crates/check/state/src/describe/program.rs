@@ -63,6 +63,7 @@ pub fn describe_program_warning(problem: &str, subject: &str) -> String {
         "unreachable" => format!("cannot reach {subject}"),
         "unknown-call" => format!("got ENOSYS for the system call {subject}"),
         "unseeded-random" => format!("may read random numbers from the processor, in {subject}"),
+        "not-repeatable" => format!("does not repeat from here on, because a thread spins in {subject}"),
         "bad-protocol" => format!("sent {subject}"),
         "tls-port" => format!("was refused a connection to {subject}, a port of TLS"),
         "tls-failed" => format!("could not connect to {subject}"),
@@ -120,6 +121,10 @@ pub fn program_warning_help(problem: &str) -> Option<&'static str> {
         "unseeded-random" => {
             "This processor cannot hide RDRAND, and the file has no unwind data with which to replace it. If `odradek \
              check` finds a difference, use a machine with `cpuid_fault` in /proc/cpuinfo."
+        }
+        "not-repeatable" => {
+            "Odradek cannot count the passes of this loop, so real time decides when other threads run, and the same seed may give \
+             another run. Add a sleep to a loop that waits. For a long computation, raise ODRADEK_SPIN_SECONDS."
         }
         "not-persistent" => {
             "A classic queue or ActiveMQ loses them when its broker stops. Set `delivery_mode` to 2, `durable` in AMQP 1.0, or `persistent:true` in STOMP."

@@ -1,5 +1,7 @@
 //! The keys that make a service the user's own program. A server has most of them too.
 
+use std::collections::BTreeMap;
+
 use indexmap::IndexMap;
 
 use super::container::Container;
@@ -8,6 +10,9 @@ use crate::{Alias, Duration};
 
 /// The source of each volume, by its target; `None` for an empty folder.
 pub type Volumes = IndexMap<String, Option<String>>;
+
+/// The simulated time for which a thread may spin in each loop, by the address of one of the loop's instructions.
+pub type Loops = BTreeMap<u64, Duration>;
 
 declare_keys! {
     /// An unmodified program that is a [`Service`](crate::Service), or runs in place of a built-in producer, consumer or processor.
@@ -79,6 +84,9 @@ declare_keys! {
         /// Tries a workaround: the program is restarted whenever this step fails.
         RESTART_AFTER_ERROR("restart_after_error", example = r#""OffsetFetch""#):
             Option<String> = None => restart_after_error;
+        /// The loops in which a thread waits without a system call: each one's address, and the longest wait there. A run
+        /// finds them itself, and adds them to its plan.
+        LOOPS("loops", example = r#"{ 0x49a1c0 = "250ms" }"#): Loops = Loops::new() => loops;
     }
 }
 
@@ -93,6 +101,8 @@ impl Program {
     pub const REQUEST_LOOP: &'static str = "program/request-loop";
     /// The beginning of the signature of a program that sends what no correct client does.
     pub const PROTOCOL_ERROR: &'static str = "program/protocol-error";
+    /// The number of [`Program::loops`], for each of which the processor needs a debug register.
+    pub const MAX_LOOPS: usize = 4;
     /// The default of [`Program::restart`].
     pub const RESTART: Duration = Duration::from_secs(2);
     /// The default of [`Program::grace`], as in Docker.
@@ -130,6 +140,7 @@ impl Program {
     /// Forgets the version of the program that a run has recorded.
     pub fn clear_version(&mut self) {
         self.hashes.clear();
+        self.loops.clear();
         self.container.iter_mut().for_each(|container| container.digest = None);
     }
 }

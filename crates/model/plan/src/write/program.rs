@@ -2,8 +2,8 @@
 
 use crate::keys::{ToToml, Writer};
 use crate::tables::container;
-use crate::tables::program::{Volumes, keys, process};
-use crate::values::toml::quoted;
+use crate::tables::program::{Loops, Volumes, keys, process};
+use crate::values::toml::{inline_table, quoted};
 use crate::{Alias, Program};
 
 /// Writes the keys that follow the description of a program's service.
@@ -41,6 +41,13 @@ impl ToToml for Volumes {
             None => target.clone(),
         });
         Vec::from_iter(volumes).to_toml()
+    }
+}
+
+impl ToToml for Loops {
+    fn to_toml(&self) -> String {
+        let entries = self.iter().map(|(address, wait)| format!("{address:#x} = {}", wait.to_toml()));
+        inline_table(&Vec::from_iter(entries))
     }
 }
 

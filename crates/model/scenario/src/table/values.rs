@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use plan::diagnostic::unknown;
 use plan::keys::{Choice, Limit};
 use plan::matching::Per;
+use plan::tables::program::Loops;
 use plan::{
     Ack, Bandwidth, Commit, CommitOffset, Condition, Distribution, Duration, ExchangeType, Failures, Latency, Learning,
-    OffsetShift, OffsetTarget, Problem, QueueType, Range, Rate, Ratio, Selector, Size, Times, limits,
+    OffsetShift, OffsetTarget, Problem, Program, QueueType, Range, Rate, Ratio, Selector, Size, Times, limits,
 };
 
 use super::Table;
@@ -351,6 +352,23 @@ impl Read for BTreeMap<String, String> {
         let texts = table.all().iter().map(|entry| Some((entry.key.clone(), String::read(&entry.item, report)?)));
         let texts: Vec<Option<(String, String)>> = texts.collect();
         texts.into_iter().collect()
+    }
+}
+
+impl Read for Loops {
+    const EXPECTED: &'static str = "a table of durations";
+    fn read(item: &Item, report: &mut Report) -> Option<Self> {
+        let mut loops = Loops::new();
+        for entry in Table::open(item, "this", report)?.all() {
+            let address = entry.key.strip_prefix("0x").and_then(|digits| u64::from_str_radix(digits, 16).ok());
+            let help = "copy `loops` from the plan.toml of a run";
+            let problem = || Problem::with_help(format!("`{}` is not an address such as 0x49a1c0", entry.key), help);
+            loops.insert(report.check(entry.span, address.ok_or_else(problem))?, Duration::read(&entry.item, report)?);
+        }
+        if loops.len() > Program::MAX_LOOPS {
+            report.error(item.span, Problem::new(format!("a program can have at most {} loops", Program::MAX_LOOPS)));
+        }
+        Some(loops)
     }
 }
 

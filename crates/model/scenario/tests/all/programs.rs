@@ -69,6 +69,7 @@ fn a_plan_with_programs_stubs_and_flows_has_no_warning_and_reads_back_on_every_s
         assert_eq!(plan.expect.flows[0].by, FlowKey::Field(vec!["key".into()]));
         assert_eq!(plan.stubs[0].routes[0].method.as_deref(), Some("POST"));
         plan.programs_mut().nth(1).unwrap().hashes.insert("lib/a \"b\".py".into(), "9f86".into());
+        plan.programs_mut().nth(1).unwrap().loops.insert(0x7f00_0049_a1c0, plan::Duration::from_millis(250));
         assert_round_trips(&plan);
     }
 }

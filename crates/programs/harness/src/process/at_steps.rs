@@ -12,7 +12,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use plan::AtStep;
-use processes::is_arrival_on;
+use processes::{ShortReads, is_arrival_on};
 use steps::Reached;
 use trace::{EventKind, Name};
 use tracer::{Action, ConnectionId, Input, Output, Stream};
@@ -42,8 +42,6 @@ pub(super) struct Interruption {
 impl Process<'_> {
     /// Passes the queued inputs to the program. A fault after an arrival fires once the program has run with it.
     pub(super) async fn pass_inputs(&mut self, program: &mut tracer::Program) {
-        // The steps of a boot have fixed times.
-        let may_cut = self.run.plan.network.short_reads && self.node.owner.is_none() && self.boot.is_none();
         let mut inputs = VecDeque::from(self.connections.take_inputs());
         while let Some(mut input) = inputs.pop_front() {
             if let Input::Received(id, bytes) = &mut input
@@ -60,18 +58,24 @@ impl Process<'_> {
                 }
                 _ = self.complete(Effect::Nothing, found);
             }
-            if may_cut {
-                self.short_reads.push_in_pieces(input, self.run.plan.warmup_seed());
-            } else {
-                self.encrypt_into(program, input);
+            let now_ns = self.host.now().as_nanos();
+            for input in self.encrypt(input) {
+                match self.active_short_reads() {
+                    Some(short_reads) => short_reads.push(input, now_ns),
+                    None => program.input(input),
+                }
             }
         }
+        let Some(short_reads) = &mut self.short_reads else { return };
         // A fault after an arrival needs the program to have all of it.
-        let due =
-            if self.interruptions.is_empty() { self.short_reads.take_next() } else { self.short_reads.take_all() };
-        for input in due {
-            self.encrypt_into(program, input);
-        }
+        let now_ns = self.host.now().as_nanos();
+        let due = if self.interruptions.is_empty() { short_reads.take_next(now_ns) } else { short_reads.take_all() };
+        due.into_iter().for_each(|input| program.input(input));
+    }
+
+    /// `None` during a boot too, whose steps have fixed times.
+    pub(super) fn active_short_reads(&mut self) -> Option<&mut ShortReads> {
+        if self.boot.is_some() { None } else { self.short_reads.as_mut() }
     }
 
     /// Carries out an action, unless a fault is due before it. Ends the tracer's step if any fault is due.

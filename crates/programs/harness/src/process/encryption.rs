@@ -74,19 +74,31 @@ impl Process<'_> {
         close.into_iter().for_each(|close| self.connections.end(id, close));
     }
 
-    /// Gives the program an input, as records if its connection has TLS.
-    pub(super) fn encrypt_into(&mut self, program: &mut tracer::Program, input: Input) {
-        let (Input::Received(id, _) | Input::PeerClosed(id)) = input else { return program.input(input) };
-        let Some(Session { tls, .. }) = self.sessions.get_mut(&id) else { return program.input(input) };
-        match &input {
-            Input::Received(_, data) => tls.encrypt(data),
-            _ => tls.close(),
+    /// The inputs that the program gets for this one: records, if its connection has TLS.
+    pub(super) fn encrypt(&mut self, input: Input) -> Vec<Input> {
+        let (Input::Received(id, _) | Input::PeerClosed(id)) = input else { return vec![input] };
+        if !self.sessions.contains_key(&id) {
+            return vec![input];
         }
+        // A read returns at most one record, so short reads need several.
+        let records = match (&input, self.active_short_reads()) {
+            (Input::Received(_, data), Some(short_reads)) => short_reads.cut(data),
+            (Input::Received(_, data), None) => vec![&data[..]],
+            _ => Vec::new(),
+        };
+        let tls = &mut self.sessions.get_mut(&id).expect("the connection has a session").tls;
+        records.into_iter().for_each(|data| tls.encrypt(data));
+        let is_end = matches!(input, Input::PeerClosed(_));
+        if is_end {
+            tls.close();
+        }
+        let mut inputs = Vec::new();
         if tls.has_output() {
-            program.input(Input::Received(id, tls.take_output()));
+            inputs.push(Input::Received(id, tls.take_output()));
         }
-        if let Input::PeerClosed(_) = input {
-            program.input(input);
+        if is_end {
+            inputs.push(input);
         }
+        inputs
     }
 }

@@ -11,7 +11,7 @@ use std::rc::Rc;
 use harness::context::{RunContext, SETUP_POLL_INTERVAL};
 use host::{Framing, Host, Time};
 use processes::lines::{self, LineBuffer};
-use processes::{CloseKind, Connections, Failure, Folder, OutputLine, ShortReads, Usage};
+use processes::{CloseKind, Connections, Failure, Folder, FoundLoop, OutputLine, ShortReads, Usage, describe_stack};
 use sorted::Map;
 use trace::{EventId, EventKind};
 use tracer::{Clock, ConnectError, ConnectionId, Exit, Input, ListeningPort, Next, Output, Stream};
@@ -98,7 +98,7 @@ pub async fn execute(
         node,
         folder,
         connections,
-        short_reads: ShortReads::default(),
+        short_reads: short_reads(host, run, node),
         sessions: Map::new(),
         has_used_tls: false,
         local,
@@ -118,6 +118,11 @@ pub async fn execute(
         open.into_iter().for_each(|id| process.end_tls(id));
     }
     let cause = process.connections.cause();
+    if let Err(error) = &result
+        && !run.state.abort.initialized()
+    {
+        run.programs().found_loop.replace(FoundLoop::of(&node.program.service, error));
+    }
     let exit =
         result.map_err(|error| (cause, Failure::of_step(node.name.as_str(), &error, &run.programs().log.borrow())))?;
     let (status, was_requested) = (trace::Name::new(&exit.to_string()), process.has_sigterm);
@@ -126,6 +131,14 @@ pub async fn execute(
     let exited = if is_main { host.emit(cause, EventKind::ProgramExited { status, was_requested }) } else { cause };
     process.linger().await;
     Ok((exit, exited))
+}
+
+fn short_reads(host: &Host, run: &RunContext, node: &Node) -> Option<ShortReads> {
+    if !run.plan.network.short_reads || node.owner.is_some() {
+        return None;
+    }
+    let mut entropy = host.entropy("short-reads");
+    Some(ShortReads::new(Box::new(move |bound| entropy.below(bound as u64) as usize)))
 }
 
 /// Records the host's paths that the latest step has used. An original is identified by its release instead.
@@ -160,7 +173,8 @@ struct Process<'a> {
     node: &'a Node,
     folder: &'a Folder,
     connections: Connections,
-    short_reads: ShortReads,
+    /// `None` unless the process may get a frame in pieces.
+    short_reads: Option<ShortReads>,
     /// The connections that have TLS.
     sessions: Map<ConnectionId, encryption::Session>,
     /// Whether the program has sent application data over TLS.
@@ -235,7 +249,8 @@ impl Process<'_> {
                 Next::Input => None,
             };
             let earliest = Time::from_nanos(step.until_ns);
-            let deadline = if self.short_reads.is_empty() { deadline } else { Some(earliest) };
+            let next_piece = self.short_reads.as_ref().and_then(ShortReads::next_due_ns).map(Time::from_nanos);
+            let deadline = deadline.into_iter().chain(next_piece.map(|due| due.max(earliest))).min();
             has_inputs = self.wait_for_step(earliest, deadline).await;
         }
         crate::inspection::take_stacks(self.run, self.node, program);
@@ -312,6 +327,7 @@ impl Process<'_> {
             }
             Output::Unreachable(address) => _ = self.warn("unreachable", address),
             Output::UnknownCall(name) => _ = self.warn("unknown-call", name),
+            Output::NotRepeatable(stack) => _ = self.warn("not-repeatable", describe_stack(&stack)),
             Output::Opened { path, for_writing: true } => self.on_changed(&path),
             Output::Opened { .. } => {}
         }

@@ -50,6 +50,7 @@ use self::credentials::Identity;
 use self::network::Network;
 pub use self::overlay::Overlay;
 pub use self::program::Program;
+use self::spin::Spins;
 use self::sys::core::Core;
 use self::sys::wait::{Group, Stop};
 use self::thread::{FIRST_ID, INIT_ID, Id, Process, Thread};
@@ -71,6 +72,7 @@ pub struct LiveProgram {
     last_thread: Id,
     /// Chooses the next thread.
     schedule: ChaCha8Rng,
+    spins: Spins,
     /// The source of the program's random bytes.
     random: ChaCha8Rng,
     /// Whether the processor's instructions for random numbers are replaced, because they cannot be hidden.

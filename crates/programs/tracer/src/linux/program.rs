@@ -74,7 +74,7 @@ impl Program {
         let Some(player) = overlay.player.clone() else {
             return Ok(Program(Kind::Live(Box::new(LiveProgram::start(options, overlay, &identity)?))));
         };
-        let number = player.start(Request::Start { options: options.clone(), identity })?;
+        let number = player.start(Request::Start { options: Box::new(options.clone()), identity })?;
         let (sockets, unseeded_files, unsignalled_child) = Default::default();
         Ok(Program(Kind::Cached(CachedProgram { player, number, sockets, unseeded_files, unsignalled_child })))
     }

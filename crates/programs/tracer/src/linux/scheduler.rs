@@ -40,8 +40,8 @@
 //!
 //! - Threads never run in parallel, and are switched only at a system call or a reading of the clock. So a data race
 //!   between two such points does not show.
-//! - No timer preempts a thread. One whose state repeats exactly yields (`spin.rs`). If one spins in another way, or
-//!   blocks in the kernel, `watchdog.rs` kills the program after `Options::spin_limit`.
+//! - No timer preempts a thread, but one that spins yields (`spin/`). If that does not help, or one blocks in the
+//!   kernel, the program ends after `Options::spin_limit` (`watchdog.rs`).
 //! - An idle event loop that keeps waking up every millisecond sleeps for up to 64 ms instead (`slack.rs`).
 
 use std::io;
@@ -142,6 +142,7 @@ impl LiveProgram {
         self.last_thread = id;
         self.watchdog.begin_turn(tracee);
         self.clock.begin_turn();
+        self.spins.begin_turn();
         self.clock.0.running_thread.store(id, Relaxed);
         let mut calls = 0;
         loop {
@@ -166,16 +167,22 @@ impl LiveProgram {
     /// Resumes a thread until it stops at a call, reads the time stamp counter, or ends.
     fn run_until_call(&mut self, id: Id, calls: &mut u32) -> io::Result<()> {
         let tracee = self.thread(id).tracee;
-        // A thread that has been spinning probably still is, so it does not wait for the watchdog.
-        let (mut signal, mut probes) = (0, std::mem::take(&mut self.thread(id).is_in_cycle));
         self.clock.allow_cheap_readings();
+        faulting::begin();
+        self.thread(id).store_registers()?;
+        self.update_breakpoints(id);
+        self.thread(id).is_spinning = false;
+        // A thread that has been in a cycle probably still is, so it does not wait for the watchdog.
+        let was_in_cycle = std::mem::take(&mut self.thread(id).is_in_cycle);
+        let mut probe = if was_in_cycle { self.probe_for_spin(id)? } else { Probe::Continues };
+        let mut signal = 0;
         loop {
             faulting::begin();
             self.thread(id).store_registers()?;
-            let probe = if std::mem::take(&mut probes) { self.probe_for_spin(id)? } else { Probe::Continues };
-            let (stop, was_interrupted) = match probe {
+            let (stop, was_interrupted) = match std::mem::replace(&mut probe, Probe::Continues) {
                 Probe::Yields => {
-                    (self.thread(id).is_in_cycle, *calls) = (true, 2 * CALLS_PER_TURN);
+                    self.thread(id).is_spinning = true;
+                    *calls = 2 * CALLS_PER_TURN;
                     return Ok(());
                 }
                 Probe::Stopped(stop) => (stop, false),
@@ -199,9 +206,15 @@ impl LiveProgram {
                         // The injection discards the pending SIGSTOP, which would disturb the call.
                         self.inject(id, Sysno::sched_yield, &[])?;
                     }
+                    if let Probe::Yields = self.probe_at_call(id)? {
+                        *calls = 2 * CALLS_PER_TURN;
+                    }
                     return Ok(());
                 }
-                Stop::Signal(libc::SIGSTOP) => probes = true,
+                Stop::Signal(libc::SIGSTOP) => probe = self.probe_for_spin(id)?,
+                Stop::Signal(libc::SIGTRAP) if tracee.signal_code()? == libc::TRAP_HWBKPT => {
+                    probe = self.count_pass(id)?
+                }
                 Stop::Signal(random_instructions::SIGNAL)
                     if self.replaces_random && self.emulate_random_instruction(id)? => {}
                 Stop::Signal(libc::SIGSEGV) => match self.emulate_instruction(id)? {
@@ -213,7 +226,12 @@ impl LiveProgram {
                     None => signal = libc::SIGSEGV,
                 },
                 Stop::Signal(pending) => signal = self.prepare_signal(id, pending)?,
-                Stop::Executed => self.on_executed(id)?,
+                Stop::Executed => {
+                    // The kernel has removed them.
+                    self.thread(id).breakpoints.clear();
+                    self.on_executed(id)?;
+                    self.update_breakpoints(id);
+                }
                 Stop::Ended(exit) => return self.on_thread_killed(id, exit),
                 other @ (Stop::CallReturned | Stop::Created { .. }) => return Err(unexpected(other)),
             }

@@ -27,6 +27,7 @@ use super::inject::unexpected;
 use super::layout::{CLOCK_PAGE, RETURN_STUB, SHARED, SHARED_SIZE};
 use super::network::Network;
 use super::overlay::{Caller, Entry, Kind, Overlay};
+use super::spin::Spins;
 use super::sys::core::Core;
 use super::sys::shared::{Page, SharedPage};
 use super::sys::spawn::{Child, FailedStep, spawn};
@@ -72,7 +73,17 @@ impl LiveProgram {
     ) -> io::Result<LiveProgram> {
         let (env, dir, host_name, hosts, seed) = Default::default();
         let command = vec![path.into()];
-        let options = Options { command, env, dir, host_name, hosts, seed, has_other_random_bytes: false, spin_limit };
+        let options = Options {
+            command,
+            env,
+            dir,
+            host_name,
+            hosts,
+            seed,
+            has_other_random_bytes: false,
+            spin_limit,
+            loops: None,
+        };
         let mut program = LiveProgram::fork(path, &options, overlay, identity)?;
         run_until_executed(&mut program.group)?
             .map_err(|exit| io::Error::other(format!("its start ended with {exit}")))?;
@@ -116,6 +127,7 @@ impl LiveProgram {
             next_id: FIRST_ID + 1,
             last_thread: FIRST_ID,
             schedule: random_stream(0),
+            spins: Spins::new(options.loops.as_deref()),
             random: random_stream(if options.has_other_random_bytes { 2 } else { 1 }),
             replaces_random,
             unseeded_files: Vec::new(),

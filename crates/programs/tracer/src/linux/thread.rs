@@ -53,10 +53,15 @@ pub struct Thread {
     pub empty_polls: u32,
     /// The number of calls that took time, since the thread last waited.
     pub calls_without_wait: u32,
-    /// The number of turns that ended in a cycle of instructions, since the thread last waited.
+    /// The number of turns that ended in a cycle of instructions or by force, since the thread last waited.
     pub spinning_turns: u32,
-    /// Whether the latest turn ended in that way.
+    /// Whether the latest turn ended between two instructions.
+    pub is_spinning: bool,
+    /// Whether the latest turn ended in a cycle.
     pub is_in_cycle: bool,
+    /// The addresses in the thread's debug registers. A new or restored thread has none.
+    #[serde(skip)]
+    pub breakpoints: Vec<u64>,
     pub slack: TimerSlack,
     /// The data of the last event that `epoll_wait` returned when more were ready than it could return.
     pub last_epoll_data: u64,
@@ -141,7 +146,9 @@ impl Thread {
             empty_polls: 0,
             calls_without_wait: 0,
             spinning_turns: 0,
+            is_spinning: false,
             is_in_cycle: false,
+            breakpoints: Vec::new(),
             slack: TimerSlack::default(),
             last_epoll_data: 0,
         })

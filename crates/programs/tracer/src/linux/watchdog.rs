@@ -1,7 +1,7 @@
 //! Kills a program whose running thread never returns control, because it spins or sleeps in the kernel.
 //!
 //! Spinning is judged by CPU time and sleeping by the thread's state, so load on the machine triggers neither. Before
-//! that, the watchdog interrupts a long turn, so that `spin.rs` can examine the thread.
+//! that, the watchdog interrupts a long turn, so that `spin/` can examine the thread, and end its turn or the program.
 
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -13,11 +13,13 @@ use std::time::Duration;
 use super::arch::call_name;
 use super::sys::tracee::Tracee;
 use super::sys::wait::kill_group;
-use crate::Error;
+use crate::{Error, Spin};
 
 const INTERVAL: Duration = Duration::from_millis(200);
 /// The CPU time without a stop after which a thread is examined. A thread that has a core to itself reaches it in one interval.
 const LONG_RUN: Duration = Duration::from_millis(150);
+/// The CPU time beyond the limit in which the tracer must end a turn.
+const GRACE: Duration = Duration::from_secs(3);
 /// The unit of the times in `/proc/PID/stat`, which is fixed on both processors.
 const TICK: Duration = Duration::from_millis(10);
 
@@ -25,6 +27,8 @@ const TICK: Duration = Duration::from_millis(10);
 struct Shared {
     /// The number of the turn in the upper half, and the real id of the running thread in the lower. 0 between turns.
     turn: AtomicU64,
+    /// The latest `turn` that has used the limit of CPU time.
+    overdue_turn: AtomicU64,
     verdict: Mutex<Option<Error>>,
     /// The thread that has been resumed, until it stops or has been sent SIGSTOP, and its process's CPU time when the watchdog first saw it.
     interruptible: Mutex<Option<(Tracee, Option<Duration>)>>,
@@ -63,6 +67,9 @@ impl Watchdog {
                     *state.verdict.lock().expect("the lock is not poisoned") = Some(error);
                     return kill_group(leader);
                 }
+                if observed.used() >= limit {
+                    state.overdue_turn.store(observed.turn, Relaxed);
+                }
                 if let Some(cpu_time) = observed.cpu_time.filter(|_| observed.asleep.is_zero()) {
                     state.interrupt(cpu_time);
                 }
@@ -86,11 +93,23 @@ impl Watchdog {
         self.shared.interruptible.lock().expect("the lock is not poisoned").take().is_none()
     }
 
+    /// Whether the current turn has used the limit of CPU time.
+    pub fn is_overdue(&self) -> bool {
+        self.shared.overdue_turn.load(Relaxed) == self.shared.turn.load(Relaxed)
+    }
+
+    /// Notes the reason why the program must end, and returns the error that ends its step.
+    pub fn end_with(&self, verdict: Error) -> io::Error {
+        let error = io::Error::other(verdict.to_string());
+        *self.shared.verdict.lock().expect("the lock is not poisoned") = Some(verdict);
+        error
+    }
+
     pub fn end_turn(&self) {
         self.shared.turn.store(0, Relaxed);
     }
 
-    /// The reason why the watchdog killed the program, if it did.
+    /// The reason why the watchdog or [`Watchdog::end_with`] ended the program, if one did.
     pub fn take_verdict(&self) -> Option<Error> {
         self.shared.verdict.lock().expect("the lock is not poisoned").take()
     }
@@ -125,12 +144,21 @@ impl Observation {
         // Between turns there is no thread 0, and so no file.
         let (is_asleep, cpu_time) = parse_stat(&read("stat")?)?;
         self.cpu_time = Some(cpu_time);
+        self.first_cpu_time.get_or_insert(cpu_time);
         self.asleep = if is_asleep && !is_new { self.asleep + INTERVAL } else { Duration::ZERO };
         if self.asleep >= limit {
             let call = read("syscall").and_then(|text| call_name(text.split(' ').next()?.parse().ok()?));
             return Some(Error::Blocked(call.map_or("unknown", |call| call.name()).to_owned()));
         }
-        (cpu_time.saturating_sub(*self.first_cpu_time.get_or_insert(cpu_time)) >= limit).then_some(Error::Spins(limit))
+        if self.used() < limit.saturating_add(GRACE) {
+            return None;
+        }
+        Some(Error::Spins(Spin { limit, stack: Vec::new(), remedy: None }))
+    }
+
+    /// The CPU time of the turn so far.
+    fn used(&self) -> Duration {
+        self.cpu_time.unwrap_or_default().saturating_sub(self.first_cpu_time.unwrap_or_default())
     }
 }
 

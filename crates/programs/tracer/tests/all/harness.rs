@@ -42,6 +42,7 @@ pub fn options(command: &[&str], dir: &Path) -> Options {
         seed: 1,
         has_other_random_bytes: false,
         spin_limit: Duration::from_secs(20),
+        loops: Some(Vec::new()),
     }
 }
 

@@ -15,5 +15,6 @@ mod mount;
 mod overlay;
 mod processes;
 mod sockets;
+mod spins;
 mod table;
 mod time;

@@ -20,7 +20,7 @@ use std::time::{Duration, Instant};
 use processes::BaseCheckout;
 use rustix::process::{Pid, Signal, kill_process};
 use serde::{Deserialize, Serialize};
-use sim::retries::{Attempt, Retry, repeat};
+use sim::retries::{Attempt, Retry, in_force, repeat};
 use trace::Mode;
 use tracer::CacheUsage;
 
@@ -114,8 +114,7 @@ impl Worker {
             if let Some(retry) = retries.last().filter(|retry| !retry.is_of_simulation()) {
                 pass.follow(retry)?;
             }
-            let of_simulation = retries.rsplit(|retry| !retry.is_of_simulation()).next().unwrap_or_default();
-            match self.attempt(&mut pass, of_simulation, on_progress) {
+            match self.attempt(&mut pass, &in_force(retries), on_progress) {
                 Ok(Attempt::Continue(retry)) => Ok(Attempt::Continue(retry)),
                 Ok(Attempt::Break(report)) => {
                     total_cpu_seconds += report.total_cpu_seconds;

@@ -11,7 +11,7 @@ use harness::progress::Progress;
 use signal_hook::consts::SIGTERM;
 use signal_hook::iterator::Signals;
 use signal_hook::low_level::emulate_default_handler;
-use sim::retries::{Attempt, attempt};
+use sim::retries::{Attempt, add_loops, attempt};
 use sim::{References, RunError, RunRequest};
 use tracer::Cache;
 
@@ -162,6 +162,7 @@ fn run_job(
     };
     outcome.record.wall_seconds = wall_seconds;
     programs::files::record(&mut plan, &outcome.programs, start_time);
+    add_loops(&mut plan, &job.retries);
     let mut traced_violations = 0;
     if let Some((path, spool)) = spool {
         let spool = spool.map_err(write_error(path))?;

@@ -19,7 +19,7 @@ const MAX_HASHED_BYTES: u64 = 8 << 20;
 /// A call of the caller on one program.
 #[derive(Serialize)]
 pub enum Request {
-    Start { options: Options, identity: Identity },
+    Start { options: Box<Options>, identity: Identity },
     Input(Input),
     Connect { host: String, port: u16 },
     Step { clock: Clock, is_watched: bool },

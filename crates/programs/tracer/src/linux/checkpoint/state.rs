@@ -52,7 +52,7 @@ impl LiveProgram {
         #[rustfmt::skip]
         let LiveProgram {
             threads, processes, next_id, last_thread, futex_waits, segments, socket_pairs, network,
-            schedule, random, unseeded_files, inputs, outputs, reported, opened,
+            schedule, random, unseeded_files, inputs, outputs, reported, opened, spins,
             // A restored program has its own.
             watchdog: _, group: _, _core, clock: _, replaces_random: _, identity: _, overlay: _, control: _, streams: _,
             stream_readers: _,
@@ -61,7 +61,7 @@ impl LiveProgram {
         } = self;
         let state = (
             (threads, processes, next_id, last_thread, futex_waits, segments, socket_pairs, network),
-            ([schedule, random].map(save_generator), unseeded_files, inputs, outputs, reported, opened),
+            ([schedule, random].map(save_generator), unseeded_files, inputs, outputs, reported, opened, spins),
         );
         let (bytes, held) = SharedFd::with_list(Vec::new(), || encode(&state));
         Ok((bytes?, held))
@@ -86,7 +86,7 @@ impl LiveProgram {
                 pairs,
                 self.network,
             ),
-            (generators, self.unseeded_files, self.inputs, self.outputs, self.reported, self.opened),
+            (generators, self.unseeded_files, self.inputs, self.outputs, self.reported, self.opened, self.spins),
         ) = SharedFd::with_list(held, || decode(bytes)).0?;
         [self.schedule, self.random] = generators.map(restore_generator);
         self.socket_pairs =

@@ -46,7 +46,7 @@ impl LiveProgram {
     pub(super) fn save_thread(&mut self, id: Id) -> io::Result<SavedThread> {
         let thread = self.thread(id);
         let tracee = thread.tracee;
-        if thread.is_in_cycle || thread.attempt.executable.is_some() || matches!(thread.state, State::InVfork(_)) {
+        if thread.is_spinning || thread.attempt.executable.is_some() || matches!(thread.state, State::InVfork(_)) {
             return refuse("a thread that spins, or is in vfork or execve");
         }
         if !thread.has_new_registers {

@@ -2,10 +2,12 @@
 //!
 //! Go and Java do so on a signal. In Python and Node.js, a thread is made to call functions that the runtime exports.
 
+mod native;
 mod symbols;
 
 use std::io;
 
+pub use self::native::function_names;
 use self::symbols::Symbols;
 use super::LiveProgram;
 use super::clock::UPTIME_NS;

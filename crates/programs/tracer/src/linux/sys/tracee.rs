@@ -101,6 +101,12 @@ impl Tracee {
         self.set(libc::PTRACE_SETREGS as _, 0, registers)
     }
 
+    #[cfg(target_arch = "x86_64")]
+    pub fn set_debug_register(self, index: usize, value: u64) -> io::Result<()> {
+        let offset = std::mem::offset_of!(libc::user, u_debugreg) + 8 * index;
+        self.request(libc::PTRACE_POKEUSER as _, offset as u64, value)
+    }
+
     /// The thread or process that this one has just created.
     pub fn created(self) -> io::Result<Tracee> {
         self.get::<u64>(libc::PTRACE_GETEVENTMSG as _, 0).map(|id| Tracee(id as i32))
@@ -131,6 +137,11 @@ impl Tracee {
     /// Describes the signal at which the thread has stopped.
     pub fn signal_info(self) -> io::Result<SignalInfo> {
         self.get(libc::PTRACE_GETSIGINFO as _, 0)
+    }
+
+    /// The `si_code` of that signal.
+    pub fn signal_code(self) -> io::Result<i32> {
+        Ok(i32::from_le_bytes(*self.signal_info()?[8..].first_chunk().expect("the field exists")))
     }
 
     pub fn set_signal_info(self, info: &SignalInfo) -> io::Result<()> {

@@ -7,6 +7,7 @@ mod registers;
 pub mod vdso_code;
 
 use std::collections::BTreeMap;
+use std::io;
 use std::sync::LazyLock;
 
 use rustix::event::epoll;
@@ -16,6 +17,7 @@ pub use self::registers::Registers;
 use super::Sysno;
 use crate::linux::calls::status::FileStatus;
 use crate::linux::memory::{halves, words};
+use crate::linux::sys::tracee::Tracee;
 
 /// The architecture in `struct seccomp_data`.
 pub const AUDIT_ARCHITECTURE: u32 = 0xc000_00b7;
@@ -64,6 +66,13 @@ pub fn call_number(name: Sysno) -> Option<u64> {
 pub fn shows_stepping(code: [u8; 4]) -> bool {
     let code = u32::from_le_bytes(code);
     code & 0xffe0_001f == 0xd400_0001 || code & 0x3fc0_0000 == 0x0840_0000
+}
+
+/// The tracer does not use this processor's debug registers, since it cannot step from a breakpoint through an exclusive load.
+pub const MAX_BREAKPOINTS: usize = 0;
+
+pub fn set_breakpoints(_: Tracee, _addresses: &[u64]) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
 }
 
 /// Encodes a `struct epoll_event`.

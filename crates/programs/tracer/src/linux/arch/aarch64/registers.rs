@@ -62,6 +62,10 @@ impl Registers {
         self.sp
     }
 
+    pub fn frame_pointer(&self) -> u64 {
+        self.x[29]
+    }
+
     pub fn set_stack_pointer(&mut self, address: u64) {
         self.sp = address;
     }

@@ -16,6 +16,7 @@ pub use self::registers::Registers;
 use super::Sysno;
 use crate::linux::calls::status::FileStatus;
 use crate::linux::memory::halves;
+use crate::linux::sys::tracee::Tracee;
 
 /// The architecture in `struct seccomp_data`.
 pub const AUDIT_ARCHITECTURE: u32 = 0xc000_003e;
@@ -53,6 +54,22 @@ pub fn call_number(name: Sysno) -> Option<u64> {
 /// and `pushf` do. After a step over `popf` or `iret`, the kernel takes that flag for the program's own, and leaves it set.
 pub fn shows_stepping(code: [u8; 2]) -> bool {
     matches!(code, [0x0f, 0x05] | [0x9c | 0x9d | 0xcf, _] | [0x48 | 0x66, 0x9c | 0x9d | 0xcf])
+}
+
+/// The number of debug registers that hold an address.
+pub const MAX_BREAKPOINTS: usize = 4;
+
+/// Makes a thread stop with SIGTRAP before the instructions at these addresses, and at no others.
+pub fn set_breakpoints(thread: Tracee, addresses: &[u64]) -> io::Result<()> {
+    /// The register whose bit 2n enables the address in register n.
+    const CONTROL: usize = 7;
+    let mut control = 0;
+    thread.set_debug_register(CONTROL, control)?;
+    for (index, address) in addresses.iter().enumerate() {
+        thread.set_debug_register(index, *address)?;
+        control |= 1 << (2 * index);
+    }
+    thread.set_debug_register(CONTROL, control)
 }
 
 /// Encodes a `struct epoll_event`, which is packed on this processor.

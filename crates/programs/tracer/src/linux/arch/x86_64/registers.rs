@@ -38,6 +38,10 @@ impl Registers {
         self.0.rsp
     }
 
+    pub fn frame_pointer(&self) -> u64 {
+        self.0.rbp
+    }
+
     pub fn set_stack_pointer(&mut self, address: u64) {
         self.0.rsp = address;
     }

@@ -9,12 +9,11 @@ use std::io;
 
 use rand::RngExt;
 
-use super::LiveProgram;
-use super::arch::shows_stepping;
-use super::clock::call_time;
-use super::sys::tracee::Tracee;
-use super::sys::wait::Stop;
-use super::thread::Id;
+use super::Probe;
+use crate::linux::LiveProgram;
+use crate::linux::clock::call_time;
+use crate::linux::sys::tracee::Tracee;
+use crate::linux::thread::Id;
 
 /// The number of instructions within which a cycle is found.
 const MAX_STEPS: usize = 2000;
@@ -30,16 +29,6 @@ struct State {
     vector: Vec<u8>,
 }
 
-/// The result of stepping through a thread's instructions.
-pub enum Probe {
-    /// The thread is in a cycle, and its turn ends.
-    Yields,
-    /// The thread makes progress, or is about to make a call.
-    Continues,
-    /// The thread has stopped for a signal, or has ended.
-    Stopped(Stop),
-}
-
 fn state_of(tracee: Tracee) -> io::Result<State> {
     Ok(State { general: tracee.registers()?.values(), vector: tracee.vector_registers()? })
 }
@@ -53,21 +42,16 @@ fn memory_near(tracee: Tracee, cycle: &[State]) -> Vec<Option<[u8; PIECE as usiz
 }
 
 impl LiveProgram {
-    /// Examines a thread that has stopped between two instructions.
-    pub(super) fn probe_for_spin(&mut self, id: Id) -> io::Result<Probe> {
-        if self.threads.len() == 1 || self.thread(id).spinning_turns >= MAX_TURNS {
+    /// Ends the turn of a thread that has stopped between two instructions, if its state repeats.
+    pub(super) fn yield_in_cycle(&mut self, id: Id) -> io::Result<Probe> {
+        if self.thread(id).spinning_turns >= MAX_TURNS {
             return Ok(Probe::Continues);
         }
-        // The kernel would remove the handler of a blocked SIGTRAP at a step.
-        let tracee = self.thread(id).tracee;
-        let mask = tracee.signal_mask()?;
-        tracee.set_signal_mask(mask & !(1 << (libc::SIGTRAP - 1)))?;
-        let probe = self.find_cycle(id)?;
-        if !matches!(probe, Probe::Stopped(Stop::Ended(_))) {
-            tracee.set_signal_mask(mask)?;
-        }
+        let probe = self.with_steps(id, |program| program.find_cycle(id))?;
         if matches!(probe, Probe::Yields) {
-            self.thread(id).spinning_turns += 1;
+            let thread = self.thread(id);
+            thread.spinning_turns += 1;
+            thread.is_in_cycle = true;
             self.clock.advance(call_time(self.threads[&id].spinning_turns));
         }
         Ok(probe)
@@ -83,13 +67,13 @@ impl LiveProgram {
                 return Ok(Probe::Continues);
             }
             states.push(state.clone());
-            if let Some(probe) = self.step(id, &mut state)? {
+            if let Some(probe) = self.advance(id, &mut state)? {
                 return Ok(probe);
             }
         };
         let memory = memory_near(tracee, &cycle);
         for expected in cycle[1..].iter().chain(&cycle[..1]) {
-            match self.step(id, &mut state)? {
+            match self.advance(id, &mut state)? {
                 None if state == *expected => {}
                 other => return Ok(other.unwrap_or(Probe::Continues)),
             }
@@ -103,7 +87,7 @@ impl LiveProgram {
         for _ in 0..cycle.len() {
             if state == *target {
                 break;
-            } else if let Some(probe) = self.step(id, &mut state)? {
+            } else if let Some(probe) = self.advance(id, &mut state)? {
                 return Ok(probe);
             }
         }
@@ -111,19 +95,11 @@ impl LiveProgram {
     }
 
     /// Runs one instruction and updates `state`, or returns the reason why the probe ends.
-    fn step(&mut self, id: Id, state: &mut State) -> io::Result<Option<Probe>> {
-        let tracee = self.thread(id).tracee;
-        if tracee.read(state.general[0]).ok().is_none_or(shows_stepping) {
-            return Ok(Some(Probe::Continues));
+    fn advance(&mut self, id: Id, state: &mut State) -> io::Result<Option<Probe>> {
+        let end = self.step(id, state.general[0])?;
+        if end.is_none() {
+            *state = state_of(self.thread(id).tracee)?;
         }
-        tracee.step()?;
-        match self.wait(id)? {
-            // A breakpoint of the program has another code.
-            Stop::Signal(libc::SIGTRAP) if i32::from(tracee.signal_info()?[8]) == libc::TRAP_TRACE => {
-                *state = state_of(tracee)?;
-                Ok(None)
-            }
-            other => Ok(Some(Probe::Stopped(other))),
-        }
+        Ok(end)
     }
 }
