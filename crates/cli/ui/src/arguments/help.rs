@@ -1,4 +1,4 @@
-//! Builds the top-level `--help`: the four ways to start, the main commands, and the names of the others.
+//! Builds the program's own help: the four ways to start, and the commands. Only `--help` describes the main ones.
 
 use std::fmt::Write as _;
 use std::sync::LazyLock;
@@ -6,17 +6,17 @@ use std::sync::LazyLock;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, FromArgMatches};
 
-use super::Arguments;
+use super::{Arguments, short_help};
 
 /// Each use of Odradek, with the commands that begin it.
 const PATHS: [(&str, &[&str]); 4] = [
     ("Watch a cluster", &["view mail"]),
     ("Run a scenario", &["run mail"]),
     (
-        "Test your service",
-        &["new NAME --command COMMAND --learn --message 'TOPIC=BODY'", "sweep scenarios/NAME.toml --crash-points"],
+        "Test a service",
+        &["new NAME --command CMD --learn --message TOPIC=BODY", "sweep scenarios/NAME.toml --crash-points"],
     ),
-    ("Assess your cluster", &["assess server.properties"]),
+    ("Assess a cluster", &["assess server.properties"]),
 ];
 
 const MAIN_COMMANDS: [&str; 9] = ["view", "run", "new", "sweep", "test", "show", "assess", "scenarios", "explain"];
@@ -28,7 +28,8 @@ const OTHER_COMMANDS: [(&str, &[&str]); 4] = [
     ("For other tasks", &["plan", "check", "install", "images", "flaws", "completions"]),
 ];
 
-const FOOTER: &str = "`odradek COMMAND --help` describes a command and its options.
+const SHORT_FOOTER: &str = "`odradek COMMAND -h` has a command's main options, and two examples.";
+const LONG_FOOTER: &str = "`odradek COMMAND --help` describes a command and all its options.
 Exit status: 0 pass, 1 fail, 2 bad input, 3 the run could not finish.";
 
 static VERSION: LazyLock<String> =
@@ -36,27 +37,36 @@ static VERSION: LazyLock<String> =
 
 /// Returns the clap definition with this help.
 pub fn command() -> clap::Command {
-    let command = Arguments::command();
+    let command = short_help::add_to(Arguments::command());
     let (header, literal) = (*command.get_styles().get_header(), *command.get_styles().get_literal());
-    let mut template = "{about}\n\n{usage-heading} {usage}\n".to_owned();
-    let mut line = |text: String| writeln!(template, "{text}").expect("writing to a string cannot fail");
-    line(format!("\n{header}Four ways to start:{header:#}"));
+    let heading = |title: &str| format!("{header}{title}:{header:#}\n");
+    let row = |title: &str, words: &str| format!("  {title:<17} {literal}{words}{literal:#}\n");
+
+    let mut paths = heading("Four ways to start");
     for (title, examples) in PATHS {
         for (index, example) in examples.iter().enumerate() {
-            line(format!("  {:<20} {literal}odradek {example}{literal:#}", if index == 0 { title } else { "" }));
+            paths += &row(if index == 0 { title } else { "" }, &format!("odradek {example}"));
         }
     }
-    line(format!("\n{header}Commands:{header:#}"));
+    let mut described = String::new();
     for name in MAIN_COMMANDS {
         let about = command.find_subcommand(name).and_then(clap::Command::get_about).expect("a documented command");
-        line(format!("  {literal}{name:<10}{literal:#} {about}"));
+        writeln!(described, "  {literal}{name:<10}{literal:#} {about}").expect("writing to a string cannot fail");
     }
-    line(format!("\n{header}More commands:{header:#}"));
-    for (title, names) in OTHER_COMMANDS {
-        line(format!("  {title:<20} {literal}{}{literal:#}", names.join(", ")));
-    }
-    let template = format!("{template}\n{header}Options:{header:#}\n{{options}}\n\n{FOOTER}");
-    command.version(VERSION.as_str()).help_template(template)
+    let main = format!("  {literal}{}{literal:#}\n", MAIN_COMMANDS.join(", "));
+    let others: String = OTHER_COMMANDS.iter().map(|(title, names)| row(title, &names.join(", "))).collect();
+    let commands = heading("Commands");
+    let more = heading("More commands");
+    let options = heading("Options");
+    command
+        .version(VERSION.as_str())
+        .before_help(format!("{paths}\n{commands}{main}{}", others.trim_end()))
+        .before_long_help(format!("{paths}\n{commands}{described}\n{more}{}", others.trim_end()))
+        .after_help(SHORT_FOOTER)
+        .after_long_help(LONG_FOOTER)
+        .help_template(format!(
+            "{{about}}\n\n{{usage-heading}} {{usage}}\n\n{{before-help}}{options}{{options}}{{after-help}}"
+        ))
 }
 
 /// Parses the arguments of this process.
@@ -101,7 +111,7 @@ mod tests {
     #[test]
     fn the_commands_of_each_path_are_valid() {
         for example in PATHS.iter().flat_map(|(_, examples)| *examples) {
-            let words = ["odradek"].into_iter().chain(example.split(' ').map(|word| word.trim_matches('\'')));
+            let words = ["odradek"].into_iter().chain(example.split(' '));
             command().try_get_matches_from(words).unwrap_or_else(|error| panic!("{example}: {error}"));
         }
     }

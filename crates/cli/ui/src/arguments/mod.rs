@@ -1,4 +1,4 @@
-//! Defines the commands and their arguments. The doc comments are the `--help` text.
+//! Defines the commands and their arguments. The doc comments are the `--help` text, and `short_help` has that of `-h`.
 
 mod assess;
 pub mod command_line;
@@ -6,6 +6,7 @@ mod help;
 mod new;
 mod original;
 mod real;
+mod short_help;
 mod stored;
 mod sweep;
 mod test;
@@ -38,7 +39,7 @@ pub const LONG_TIMEOUT: Duration = Duration::from_secs(300);
 /// The default of `--timeout` for `shrink` and `likelihood`.
 pub const SHORT_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Simulate Kafka, RabbitMQ or ActiveMQ under seeded faults, and see what happens to your messages.
+/// See what faults do to your messages, on a simulated Kafka, RabbitMQ or ActiveMQ.
 #[derive(Parser)]
 #[command(name = "odradek", version, about, max_term_width = 100)]
 pub struct Arguments {

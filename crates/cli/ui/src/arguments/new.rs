@@ -25,38 +25,50 @@ pub struct New {
     /// Take the broker, databases and services from a compose file, or from a folder that contains one. Repeat the option to merge files.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["topics", "system", "reads"])]
     pub from: Vec<PathBuf>,
-    /// With --from: include only this service, and the services that it depends on or names in its variables; repeat the option, or separate names with commas.
-    #[arg(long, value_name = "SERVICE", requires = "from", value_delimiter = ',')]
+    /// Include only this service of the compose file, and the services that it depends on or names in its variables; repeat the option, or separate names with commas.
+    #[arg(
+        long,
+        value_name = "SERVICE",
+        requires = "from",
+        value_delimiter = ',',
+        help_heading = "With --from or --topics"
+    )]
     pub only: Vec<String>,
-    /// With --from or --topics: an active profile; repeat the option, or separate names with commas.
-    #[arg(long, value_name = "NAME", requires = "files", value_delimiter = ',')]
+    /// An active profile; repeat the option, or separate names with commas.
+    #[arg(
+        long,
+        value_name = "NAME",
+        requires = "files",
+        value_delimiter = ',',
+        help_heading = "With --from or --topics"
+    )]
     pub profile: Vec<String>,
-    /// With --from or --topics: the value of a variable (repeatable).
-    #[arg(long, value_name = "NAME=VALUE", requires = "files", value_parser = assess::variable)]
+    /// The value of a variable (repeatable).
+    #[arg(long, value_name = "NAME=VALUE", requires = "files", value_parser = assess::variable, help_heading = "With --from or --topics")]
     pub var: Vec<(String, String)>,
-    /// With --from or --topics: the cluster to simulate if the files have several, such as kafka or prod.
-    #[arg(long, value_name = "NAME", requires = "files")]
+    /// The cluster to simulate if the files have several, such as kafka or prod.
+    #[arg(long, value_name = "NAME", requires = "files", help_heading = "With --from or --topics")]
     pub cluster: Option<String>,
-    /// With --from: use the programs and databases installed on this machine instead of container images.
-    #[arg(long, requires = "from")]
+    /// Use the programs and databases installed on this machine instead of the compose file's images.
+    #[arg(long, requires = "from", help_heading = "With --from or --topics")]
     pub no_images: bool,
     /// A topic or queue that the service reads; repeat the option, or separate names with commas.
-    #[arg(long, value_name = "NAME", requires = "command", value_delimiter = ',')]
+    #[arg(long, value_name = "NAME", requires = "command", value_delimiter = ',', help_heading = "Your service")]
     pub reads: Vec<String>,
     /// A topic or queue that the service writes. With --learn, any topic or queue to create; repeat the option, or separate names with commas.
-    #[arg(long, value_name = "NAME", value_delimiter = ',')]
+    #[arg(long, value_name = "NAME", value_delimiter = ',', help_heading = "Your service")]
     pub writes: Vec<String>,
     /// Add a stub for an HTTP API or a mail server that the service calls, such as https://api.example.com or smtp://mail (repeatable). With VARIABLE=, the service gets the URL in that environment variable.
-    #[arg(long, value_name = "[VARIABLE=]URL", value_parser = learn::Stub::parse)]
+    #[arg(long, value_name = "[VARIABLE=]URL", value_parser = learn::Stub::parse, help_heading = "Your service")]
     pub stub: Vec<learn::Stub>,
     /// The port on which the service accepts HTTP requests. The input is then requests instead of messages.
-    #[arg(long, value_name = "PORT", requires = "command", conflicts_with_all = ["reads", "from"], value_parser = clap::value_parser!(u16).range(1..))]
+    #[arg(long, value_name = "PORT", requires = "command", conflicts_with_all = ["reads", "from"], value_parser = clap::value_parser!(u16).range(1..), help_heading = "Your service")]
     pub port: Option<u16>,
     /// With --port: the path of the POST requests, such as /orders; default: /.
-    #[arg(long, value_name = "PATH", requires = "port")]
+    #[arg(long, value_name = "PATH", requires = "port", help_heading = "Your service")]
     pub path: Option<String>,
     /// Let inputs share a few keys, and require that the outputs keep their order within each key.
-    #[arg(long, requires = "reads", conflicts_with = "port")]
+    #[arg(long, requires = "reads", conflicts_with = "port", help_heading = "Your service")]
     pub ordered: bool,
     /// Run your services without faults, follow a few inputs, and write checks for what happens to them. Without --from or --command, add the checks to an existing scenario.
     #[arg(long, conflicts_with_all = ["topics", "ordered"])]
@@ -67,14 +79,14 @@ pub struct New {
     /// With --learn: the sample input, as a message to a topic, a queue or EXCHANGE:ROUTING_KEY. The body may be @FILE, and that file a dump of `kcat -J`, `kafka-console-consumer` or RabbitMQ's management API.
     #[arg(long, value_name = "DESTINATION=BODY", requires = "learn", conflicts_with_all = ["request", "port", "reads"])]
     pub message: Option<String>,
-    /// With --message: a header of the message, which in JMS is a string property (repeatable).
-    #[arg(long, value_name = "NAME=VALUE", requires = "message", value_parser = assess::variable)]
+    /// A header of the message, which in JMS is a string property (repeatable).
+    #[arg(long, value_name = "NAME=VALUE", requires = "message", value_parser = assess::variable, help_heading = "With --message")]
     pub header: Vec<(String, String)>,
-    /// With --message, on RabbitMQ or ActiveMQ: a property of the message, such as type, content_type or correlation_id (repeatable).
-    #[arg(long, value_name = "NAME=VALUE", requires = "message", value_parser = assess::variable)]
+    /// On RabbitMQ or ActiveMQ: a property of the message, such as type, content_type or correlation_id (repeatable).
+    #[arg(long, value_name = "NAME=VALUE", requires = "message", value_parser = assess::variable, help_heading = "With --message")]
     pub property: Vec<(String, String)>,
-    /// With --message: encode the JSON as plain Protobuf, using the named message type or else the first one in this .proto file.
-    #[arg(long, value_name = "FILE[#MESSAGE]", requires = "message")]
+    /// Encode the JSON as plain Protobuf, using the named message type or else the first one in this .proto file.
+    #[arg(long, value_name = "FILE[#MESSAGE]", requires = "message", help_heading = "With --message")]
     pub proto: Option<String>,
 }
 

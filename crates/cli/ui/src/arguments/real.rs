@@ -251,9 +251,6 @@ pub enum FaultKind {
 
 /// `odradek fault`
 #[derive(Args)]
-#[command(
-    after_help = "Examples:\n  odradek fault crash 'leader(orders/0)' --for 10s\n  odradek fault pause broker-2\n  odradek fault partition broker-2 --to controller\n  odradek fault heal"
-)]
 pub struct Fault {
     /// The kind of fault.
     pub kind: FaultKind,

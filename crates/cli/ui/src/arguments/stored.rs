@@ -28,7 +28,7 @@ pub struct Show {
     #[arg(long)]
     pub kind: Option<String>,
     /// Explain violation:1 or wait:1 by further runs, or list the recorded causes of an event id or of mark:isr-shrunk.
-    #[arg(long, value_name = "EVENT|violation:N|wait:N|mark:NAME")]
+    #[arg(long, value_name = "WHAT")]
     pub why: Option<String>,
     /// Print the logs of your services and of original brokers, merged with the main events. Narrow them down with --from,
     /// --to and --node.
@@ -133,6 +133,6 @@ pub struct View {
     #[arg(long, value_name = "TRACE")]
     pub beside: Option<String>,
     /// The panels to begin with.
-    #[arg(long, value_parser = ["watch", "investigate", "log", "output", "journey", "topics"])]
+    #[arg(long, value_parser = ["watch", "investigate", "log", "output", "journey", "topics", "health", "events"])]
     pub layout: Option<String>,
 }

@@ -18,7 +18,7 @@ pub struct Sweep {
     /// Scenario files, folders of them, or names of built-in scenarios.
     #[arg(required = true, value_name = "SCENARIO")]
     pub scenarios: Vec<PathBuf>,
-    /// The seeds to run with each variant. 100, 0..100, 0..=99 and 0-99 all mean 0 to 99.
+    /// The seeds to run with each variant. 100, 0..100, 0..=99 and 0-99 all mean 0 to 99. Required without --crash-points or --guided.
     #[arg(long, value_name = "SEEDS", value_parser = seeds, required_unless_present_any = ["guided", "crash_points"], group = "work")]
     pub seeds: Option<Range<u64>>,
     /// Try each fault at each step of your services, instead of the scenario's faults. With --budget, also try a second fault during recovery.

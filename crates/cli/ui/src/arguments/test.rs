@@ -29,11 +29,11 @@ pub struct Test {
     /// Report what got worse or better since your branch left this commit, or compared with the checkout in this folder.
     #[arg(long, value_name = "REF|DIR")]
     pub against: Option<String>,
-    /// With --against: how many seeds to run for each changed test; default: 20, or 3 with your own services.
-    #[arg(long, value_name = "N", requires = "against", value_parser = clap::value_parser!(u64).range(1..=100_000))]
+    /// How many seeds to run for each changed test; default: 20, or 3 with your own services.
+    #[arg(long, value_name = "N", requires = "against", help_heading = "With --against", value_parser = clap::value_parser!(u64).range(1..=100_000))]
     pub seeds: Option<u64>,
-    /// With --against: whether a test that is worse than in the base gives exit status 1.
-    #[arg(long, requires = "against", value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1, require_equals = true, default_value_t = true, default_missing_value = "true")]
+    /// Whether a test that is worse than in the base gives exit status 1.
+    #[arg(long, requires = "against", help_heading = "With --against", value_name = "BOOL", action = ArgAction::Set, num_args = 0..=1, require_equals = true, default_value_t = true, default_missing_value = "true")]
     pub fail_if_worse: bool,
     /// The folder of snapshots, instead of snapshots/ beside scenarios/.
     #[arg(long, value_name = "DIR")]

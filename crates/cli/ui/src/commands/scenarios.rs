@@ -65,18 +65,18 @@ pub fn scenarios(arguments: &Scenarios) -> Result<Status, CliError> {
     }
     // Scripts read one scenario from each line.
     let is_terminal = output::is_terminal();
-    let sections = [
-        ("Your scenarios", own),
-        ("Your latest runs", if is_terminal { latest_runs() } else { Vec::new() }),
-        ("Lessons, built in", lessons),
-        ("Historical bugs, and Odradek's own search and regression plans", internal),
-    ];
+    let runs = if is_terminal { latest_runs() } else { Vec::new() };
+    let mut sections = vec![("Your scenarios".to_owned(), &own[..]), ("Your latest runs".to_owned(), &runs[..])];
+    for rows in lessons.chunk_by(|left, right| heading(&left.0) == heading(&right.0)) {
+        sections.push((heading(&rows[0].0), rows));
+    }
+    sections.push(("Historical bugs, and Odradek's own search and regression plans".to_owned(), &internal));
     let mut out = output::stdout();
     for (index, (title, rows)) in sections.iter().filter(|(_, rows)| !rows.is_empty()).enumerate() {
         if is_terminal {
             writeln!(out, "{}{title}:", if index == 0 { "" } else { "\n" })?;
         }
-        for (name, description) in rows {
+        for (name, description) in *rows {
             let line = format!("{name:<NAME_WIDTH$} {description}");
             let width = if arguments.wide { usize::MAX } else { state::SCREEN_WIDTH.into() };
             let line = console::truncate_str(&line, width, "...");
@@ -84,9 +84,21 @@ pub fn scenarios(arguments: &Scenarios) -> Result<Status, CliError> {
         }
     }
     if is_terminal && !arguments.all {
-        writeln!(out, "\n`odradek view NAME` shows one. --all adds the historical bugs and Odradek's own tests.")?;
+        writeln!(
+            out,
+            "\n`odradek view NAME` shows one. --wide prints whole descriptions, and --all adds Odradek's own tests."
+        )?;
     }
     Ok(status)
+}
+
+/// Returns the heading under which a built-in scenario is listed.
+fn heading(name: &str) -> String {
+    match name.split_once('/') {
+        Some((folder, _)) => format!("Built in, below {folder}/"),
+        None if FIRST_LESSONS.contains(&name) => "Begin with these".to_owned(),
+        None => "Built in".to_owned(),
+    }
 }
 
 /// Returns a file's path below `root` without its extension, such as `hazards/slow-poll`.
