@@ -21,12 +21,16 @@ fn fields(value: &Value, path: &str) -> BTreeSet<String> {
 
 #[test]
 #[ignore = "slow"]
-fn an_assessment_has_the_schema_the_fields_and_the_id_that_050e878_wrote() {
+fn an_assessment_has_the_schema_the_fields_and_the_id_that_earlier_releases_wrote() {
     let folder =
         Folder::with_file("assess-stored", "producer.properties", include_str!("../cases/files/producer.properties"));
-    let stored: Value = serde_json::from_str(include_str!("../cases/files/050e878/assess.json")).unwrap();
     let current = assess(&folder, "producer.properties");
-    assert_eq!(&fields(&stored, "") - &fields(&current, ""), BTreeSet::new());
-    assert_eq!(current["schema"], stored["schema"]);
-    assert_eq!(current["findings"][0]["id"], stored["findings"][0]["id"]);
+    for text in
+        [include_str!("../cases/files/050e878/assess.json"), include_str!("../cases/files/1054a160/assess.json")]
+    {
+        let stored: Value = serde_json::from_str(text).unwrap();
+        assert_eq!(&fields(&stored, "") - &fields(&current, ""), BTreeSet::new());
+        assert_eq!(current["schema"], stored["schema"]);
+        assert_eq!(current["findings"][0]["id"], stored["findings"][0]["id"]);
+    }
 }

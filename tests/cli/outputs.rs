@@ -12,7 +12,7 @@ use crate::support::{Folder, assert_contains, assert_status, command, file, odra
 /// A scenario named `tiny` that passes.
 pub const TINY: &str = include_str!("../cases/files/tiny.toml");
 /// The releases that have written a run and a sweep of [`TINY`] to tests/cases/files.
-pub const RELEASES: [&str; 6] = ["53c3105", "a98499a", "050e878", "fc0996d", "72d6c16", "1e5bd1d0"];
+pub const RELEASES: [&str; 7] = ["53c3105", "a98499a", "050e878", "fc0996d", "72d6c16", "1e5bd1d0", "1054a160"];
 /// A harmless fault that can be appended to [`TINY`].
 pub const PAUSE: &str = "[[fault]]\nat = '500ms'\nkind = 'pause'\nnode = 'broker-1'\nfor = '100ms'\n";
 /// Makes every run fail when appended to [`TINY`].

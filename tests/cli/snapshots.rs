@@ -145,9 +145,12 @@ fn unused_snapshots_are_listed_only_if_their_scenario_would_have_run() {
 
 #[test]
 fn a_snapshot_that_an_earlier_release_accepted_is_read_and_has_changed_only_if_it_lacks_guarantees() {
-    for (release, status, result) in
-        [("fc0996d", 1, "1 test: 1 changed"), ("72d6c16", 1, "1 test: 1 changed"), ("1e5bd1d0", 0, "1 test: 1 passed")]
-    {
+    for (release, status, result) in [
+        ("fc0996d", 1, "1 test: 1 changed"),
+        ("72d6c16", 1, "1 test: 1 changed"),
+        ("1e5bd1d0", 0, "1 test: 1 passed"),
+        ("1054a160", 0, "1 test: 1 passed"),
+    ] {
         let stored = fs::read_to_string(file(&format!("tests/cases/files/{release}/snapshots/tiny.snap"))).unwrap();
         let folder = project("snapshot-stored", &[("scenarios/tiny.toml", TINY), ("snapshots/tiny.snap", &stored)]);
         let text = assert_status(&folder, "test", status);

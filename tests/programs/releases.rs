@@ -25,7 +25,7 @@ fn sweep(script: &Script, failure: &str) -> Run {
 #[test]
 #[ignore = "slow"]
 fn a_scenario_that_an_earlier_release_learned_fails_only_the_broken_service() {
-    for release in ["72d6c16", "1e5bd1d0"] {
+    for release in ["72d6c16", "1e5bd1d0", "1054a160"] {
         let script = project("learned", release, &["scenarios/s.toml"]);
         edit(&script, ACKNOWLEDGES_FIRST);
         sweep(&script, "kill-before").assert_ends(1, &["LOST", EARLY]);
@@ -58,8 +58,25 @@ fn the_snapshots_that_1e5bd1d0_accepted_for_a_run_and_its_table_are_read_and_mus
 }
 
 #[test]
-fn a_table_of_1e5bd1d0_is_merged_with_its_findings_and_their_lines() {
-    let script = Script::new("table-of-1e5bd1d0", "", "");
-    let run = script.run_with(&["merge", file("tests/cases/files/1e5bd1d0/table").to_str().unwrap()]);
-    run.assert_ends(1, &[EARLY, "app.py:11", "14 of 35 crash points fail (11 LOST, 3 STUCK)"]);
+#[ignore = "slow"]
+fn the_findings_that_1054a160_accepted_stay_known_and_its_snapshot_gains_a_warning() {
+    let files = ["scenarios/s.toml", "scenarios/s.findings", "snapshots/s.snap", "snapshots/s@crash-points.snap"];
+    let script = project("snapshots", "1054a160", &files);
+    edit(&script, ACKNOWLEDGES_FIRST);
+    // In that release too, an accepted finding hid `flow/stalled`.
+    let known = format!("known: {EARLY}");
+    let phrases = ["2 tests: 1 changed, 1 failed", "+warning: `reference` has no", &known, "flow/stalled"];
+    script.run_with(&["test", "scenarios"]).assert_ends(1, &phrases);
+}
+
+#[test]
+fn a_table_of_an_earlier_release_is_merged_with_its_findings_and_their_lines() {
+    for (release, counts) in [
+        ("1e5bd1d0", "14 of 35 crash points fail (11 LOST, 3 STUCK)"),
+        ("1054a160", "7 of 12 crash points fail (6 LOST, 1 STUCK)"),
+    ] {
+        let script = Script::new(&format!("table-of-{release}"), "", "");
+        let run = script.run_with(&["merge", file(&format!("tests/cases/files/{release}/table")).to_str().unwrap()]);
+        run.assert_ends(1, &[EARLY, "app.py:11", counts]);
+    }
 }
