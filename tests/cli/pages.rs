@@ -2,7 +2,7 @@
 //!
 //! All `console` blocks of a page run in order in one empty folder. A line that begins with `$ ` is a command, and the lines below it are its
 //! standard output and error, where a line `...` matches any lines and `[..]` any text. A block whose first line is `# PATH.toml` or `# PATH.yaml` is
-//! written to that file first. A command must succeed, unless it ends with a comment such as `# exit status 1`.
+//! written to that file first. A command must succeed, unless it ends with a comment such as `# exit status 1`. A sweep's speed is not compared.
 //!
 //! The commands of `sh` blocks need other files or programs, so only their options are checked here.
 
@@ -37,6 +37,7 @@ fn output(folder: &Path, command: &str) -> (String, Option<i32>) {
     let mut shell = Command::new("sh");
     shell.args(["-c", command]).current_dir(folder.join("work")).env("PATH", path);
     shell.env("ODRADEK_PROGRESS_SECONDS", TIMEOUT.as_secs().to_string());
+    shell.envs([("GIT_AUTHOR_NAME", "Me"), ("GIT_COMMITTER_NAME", "Me"), ("EMAIL", "me@example.org")]);
     shell.env_remove("CARGO").env_remove("GITHUB_STEP_SUMMARY").env_remove("CLICOLOR_FORCE");
     let mut shell = shell.stdin(Stdio::null()).stdout(file.try_clone().unwrap()).stderr(file).spawn().unwrap();
     let began = Instant::now();
@@ -117,8 +118,15 @@ fn matches(expected: &[&str], actual: &[&str]) -> bool {
     }
 }
 
+/// Cuts off the CPU time in a sweep's first line, so that a sample can show that line whole.
+fn without_speed(line: &str) -> &str {
+    line.split_once(" s simulated in ").map_or(line.trim_end(), |(start, _)| start)
+}
+
 fn line_matches(expected: &str, actual: &str) -> bool {
-    let Some((start, rest)) = expected.split_once("[..]") else { return expected.trim_end() == actual.trim_end() };
+    let Some((start, rest)) = expected.split_once("[..]") else {
+        return without_speed(expected) == without_speed(actual);
+    };
     let Some(actual) = actual.strip_prefix(start) else { return false };
     (0..=actual.len()).filter_map(|skipped| actual.get(skipped..)).any(|actual| line_matches(rest, actual))
 }
@@ -129,6 +137,13 @@ fn a_sample_matches_only_output_with_its_lines_in_order() {
     for actual in [&["a", "took 0.5 ms"][..], &["b", "a", "took 1 s"], &["a", "took 1 s", "more"], &[]] {
         assert!(!matches(&["a", "...", "took [..] s"], actual), "{actual:?}");
     }
+}
+
+#[test]
+fn a_sweeps_first_line_matches_with_another_speed_but_not_with_another_count() {
+    let sample = "4 passed; 801 s simulated in 2 core-seconds (400x)";
+    assert!(line_matches(sample, "4 passed; 801 s simulated in 9 core-seconds (89x)"));
+    assert!(!line_matches(sample, "3 passed; 801 s simulated in 2 core-seconds (400x)"));
 }
 
 #[test]

@@ -151,9 +151,8 @@ fn a_group_that_reads_a_processors_input_and_output_reprocesses_nothing_and_has_
 
 #[test]
 #[ignore = "slow"]
-fn the_why_command_of_the_readmes_scenario_has_the_history_of_the_lost_records() {
-    let readme = std::fs::read_to_string(crate::support::file("README.md")).unwrap();
-    let scenario = readme.split("```toml\n").nth(1).and_then(|rest| rest.split("```").next()).unwrap();
+fn the_why_command_of_an_isolated_leaders_loss_has_the_history_of_the_lost_records() {
+    let scenario = include_str!("../cases/screen/acks-one.toml");
     let folder = Folder::with_file("why-fenced", "orders.toml", scenario);
     assert_eq!(odradek(&folder.0, &["run", "orders.toml"]).status.code(), Some(1));
     let why = String::from_utf8(odradek(&folder.0, &["show", "runs/orders/1", "--why", "violation:1"]).stdout).unwrap();
