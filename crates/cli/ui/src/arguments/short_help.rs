@@ -193,7 +193,6 @@ const SHORT_HELPS: &[ShortHelp] = &[
             ("system", "The broker"),
             ("controllers", "Use KRaft, with N controllers"),
             ("port", "The first port, or 0 for free ones"),
-            ("topic", "Create this topic"),
             ("data", "Keep the data in this folder"),
             ("control", "Accept `odradek fault` at this address"),
             ("short_timeouts", "Notice a failed node within about 2 s"),
