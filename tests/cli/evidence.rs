@@ -270,5 +270,7 @@ fn the_report_of_a_sweep_keeps_the_replay_in_the_page_of_its_run() {
         );
     }
     assert_contains(&folder.read("s/tiny/0/report.html"), &["<script>start()</script>"]);
-    assert_contains(&folder.read("s/report.html"), &["tiny/0/report.html"]);
+    let page = folder.read("s/report.html");
+    assert_contains(&page, &["<code>tiny/0/report.html</code>"]);
+    assert!(!page.contains("href="), "a link is dead if the page is sent alone");
 }

@@ -89,8 +89,8 @@ fn a_finding_has_its_lines_its_difference_and_a_page_in_which_source_stays_text(
     script.run_with(&["report", "runs/crash-points", "--sarif", "out.sarif"]).assert_ends(0, &["report.html"]);
     let page = read(&script, "runs/crash-points/report.html");
     assert_contains(&page, &["&lt;b&gt;early", EARLY]);
-    let link = page.split("<a href=\"").nth(1).and_then(|rest| rest.split('"').next()).unwrap();
-    assert_contains(&read(&script, &format!("runs/crash-points/{link}")), &["The first difference"]);
+    let run = page.split_once("/report.html</code>").and_then(|(before, _)| before.rsplit('>').next()).unwrap();
+    assert_contains(&read(&script, &format!("runs/crash-points/{run}/report.html")), &["The first difference"]);
     let sarif: Value = serde_json::from_str(&read(&script, "out.sarif")).unwrap();
     let place = &sarif["runs"][0]["results"][0]["locations"][0]["physicalLocation"];
     assert_eq!((&place["artifactLocation"]["uri"], &place["region"]["startLine"]), (&"app.py".into(), &11.into()));

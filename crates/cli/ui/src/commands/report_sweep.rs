@@ -1,5 +1,5 @@
 //! `odradek report` of a table of crash points or of a sweep: one page, which replays the example of each finding and
-//! links to the report of each failed run.
+//! names the report of each failed run.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -54,14 +54,14 @@ pub fn write(
 ) -> Result<(), CliError> {
     output::check(path, HTML)?;
     sarif_path.iter().try_for_each(|path| output::check(path, SARIF))?;
-    let mut links: BTreeMap<&PathBuf, String> = BTreeMap::new();
+    let mut reports: BTreeMap<&PathBuf, String> = BTreeMap::new();
     let of_cells =
         pages.iter().flat_map(|page| &page.rows).flat_map(|row| &row.cells).filter_map(|cell| cell.run.as_ref());
     for stored in
         pages.iter().flat_map(|page| &page.entries).flat_map(|entry| &entry.runs).map(|(_, run)| run).chain(of_cells)
     {
-        if let Some(run) = locate_run(folder, stored).filter(|_| !links.contains_key(stored)) {
-            let run = folder.join(run);
+        if let Some(below) = locate_run(folder, stored).filter(|_| !reports.contains_key(stored)) {
+            let run = folder.join(&below);
             let report = run.join(REPORT);
             // A new run removes the page of the earlier one, so a page with a replay is still of this run.
             let written = if replay::is_in(&report) {
@@ -70,13 +70,13 @@ pub fn write(
                 read_record(&run).and_then(|record| write_run(&run, &record, None, &report))
             };
             match written {
-                Ok(()) => _ = links.insert(stored, sarif::uri_from(output::folder_of(path), &report)),
-                Err(error) => errln!("{error}\nwarning: the page has no link to that run"),
+                Ok(()) => _ = reports.insert(stored, below.join(REPORT).display().to_string()),
+                Err(error) => errln!("{error}\nwarning: that run has no report"),
             }
         }
     }
     let example = |entry: &Entry| replay?.name_of(&example_of(folder, entry)?);
-    let page = findings::html(pages, &|run| links.get(run).cloned(), replay, &example);
+    let page = findings::html(pages, &|run| reports.get(run).cloned(), replay, &example);
     output::write(path, HTML, replay::finish(&page, replay))?;
     sarif_path.iter().try_for_each(|path| output::write(path, SARIF, sarif::of_pages(pages)))
 }

@@ -10,13 +10,14 @@ use super::explanation::{self, with_code};
 use super::replay::{self, Replay};
 use super::{HTML_PREFIX, STYLE, figure_table, section, without_control_characters};
 
-/// Returns the address of the report of a stored run, if the run is there.
-type Link<'a> = &'a dyn Fn(&PathBuf) -> Option<String>;
+/// Returns the path of a stored run's report below the sweep's folder, if the run is there. A link to it would be dead
+/// in a page that is sent alone.
+type RunReport<'a> = &'a dyn Fn(&PathBuf) -> Option<String>;
 
 /// Returns the name under which the page replays the example of a finding.
 type Example<'a> = &'a dyn Fn(&Entry) -> Option<String>;
 
-pub fn html(pages: &[Page], link: Link<'_>, replay: Option<&Replay>, example: Example<'_>) -> String {
+pub fn html(pages: &[Page], report_of: RunReport<'_>, replay: Option<&Replay>, example: Example<'_>) -> String {
     let title =
         pages.iter().find(|page| !page.has_passed).or(pages.first()).map(|it| format!("{}: {}", it.title, it.verdict));
     without_control_characters(html! {
@@ -25,14 +26,14 @@ pub fn html(pages: &[Page], link: Link<'_>, replay: Option<&Replay>, example: Ex
         (replay::policy(replay))
         (Html::from_already_escaped_const("</head>"))
         body {
-            @for page in pages { (article(page, link, example)) }
+            @for page in pages { (article(page, report_of, example)) }
             @if let Some(replay) = replay { (replay.section()) }
         }
         (Html::from_already_escaped_const("</html>\n"))
     })
 }
 
-fn article(page: &Page, link: Link<'_>, example: Example<'_>) -> Html {
+fn article(page: &Page, report_of: RunReport<'_>, example: Example<'_>) -> Html {
     html! {
         article {
             h1 { (page.title) }
@@ -42,19 +43,19 @@ fn article(page: &Page, link: Link<'_>, example: Example<'_>) -> Html {
             }
             @if !page.entries.is_empty() || !page.fixed.is_empty() {
                 (section("Findings", html! {
-                    @for it in &page.entries { (entry(it, link, example(it))) "\n" }
+                    @for it in &page.entries { (entry(it, report_of, example(it))) "\n" }
                     @for name in &page.fixed { p.good { "Fixed: " code { (name) } } }
                 }))
             }
             @if !page.figures.is_empty() {
                 (section("Figures", html! { @for table in &page.figures { (figure_table::render(table)) } }))
             }
-            (section("Table", html! { (grid(page, link)) @for note in &page.notes { p.quiet { (note) } } }))
+            (section("Table", html! { (grid(page, report_of)) @for note in &page.notes { p.quiet { (note) } } }))
         }
     }
 }
 
-fn entry(entry: &Entry, link: Link<'_>, recording: Option<String>) -> Html {
+fn entry(entry: &Entry, report_of: RunReport<'_>, recording: Option<String>) -> Html {
     html! {
         details.finding.known[entry.accepted.is_some()] open[entry.accepted.is_none()] {
             summary { b { (entry.label) } " " (entry.explanation.harm) " " span.quiet { (entry.status()) } }
@@ -78,8 +79,10 @@ fn entry(entry: &Entry, link: Link<'_>, recording: Option<String>) -> Html {
                 pre.chain { @for (label, arguments) in &entry.commands { (label) ": odradek " (arguments) "\n" } }
             }
             details {
-                summary.quiet { "Its runs" }
-                ul { @for (description, run) in &entry.runs { li { a href=[link(run)] { (description) } } } }
+                summary.quiet { "Its runs, and their reports in the sweep's folder" }
+                ul { @for (description, run) in &entry.runs {
+                    li { (description) @if let Some(report) = report_of(run) { ": " code { (report) } } }
+                } }
             }
         }
     }
@@ -107,12 +110,16 @@ pub fn difference(difference: &Difference) -> Html {
     }
 }
 
-fn grid(page: &Page, link: Link<'_>) -> Html {
+fn grid(page: &Page, report_of: RunReport<'_>) -> Html {
     let class = |cell: &GridCell| match cell.tone {
         Tone::Quiet => "minor",
         Tone::Good => "good",
         Tone::Warning => "faulty",
         Tone::Bad => "bad",
+    };
+    let tooltip = |cell: &GridCell| match cell.run.as_ref().and_then(report_of) {
+        Some(report) => format!("{}\n{report}", cell.description).trim_start().to_owned(),
+        None => cell.description.clone(),
     };
     html! {
         div.wide { table.numbers.grid {
@@ -122,7 +129,7 @@ fn grid(page: &Page, link: Link<'_>) -> Html {
                 tr {
                     td { (row.name) }
                     @for cell in &row.cells {
-                        td class=(class(cell)) title=(cell.description) { a href=[cell.run.as_ref().and_then(link)] { (cell.label) } }
+                        td class=(class(cell)) title=(tooltip(cell)) { (cell.label) }
                     }
                 }
                 "\n"

@@ -162,12 +162,6 @@ fn uri(path: &Path) -> String {
     if path.is_absolute() { format!("file://{}", encode(path)) } else { encode(path) }
 }
 
-/// Returns the URI of a file relative to a folder. Both must exist.
-pub fn uri_from(folder: &Path, file: &Path) -> String {
-    let file = canonical(file);
-    encode(&pathdiff::diff_paths(&file, canonical(folder)).unwrap_or(file))
-}
-
 fn encode(path: &Path) -> String {
     path.as_os_str()
         .as_encoded_bytes()
