@@ -16,6 +16,11 @@ pub(crate) mod size {
     pub const DISPLAY: f32 = 25.0;
 }
 
+/// One of Odradek's sentences without the backticks that mark code in a terminal. Not for the contents of records.
+pub(crate) fn prose(text: &str) -> String {
+    text.replace('`', "")
+}
+
 /// Adds the bold weight to [`RichText`], whose `strong` only changes the colour.
 pub(crate) trait Bold {
     fn bold(self) -> Self;

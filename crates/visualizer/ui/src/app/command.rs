@@ -8,6 +8,7 @@ use trace::{Name, Partition};
 
 use crate::app::layouts::Preset;
 use crate::model::{At, Channel, Direction, Jump, RecordId};
+use crate::run::timing::TimeChange;
 use crate::run::{Experiment, Job, QuickFault, RunOptions};
 
 /// The size of a step through the trace.
@@ -158,6 +159,8 @@ pub enum Command {
     RunDraft,
     /// Make these changes in the editor, each written `PATH=VALUE`, and run it.
     TryFix(Vec<String>),
+    /// Change a time of the fault with this id in the editor, and run it.
+    MoveFault(Name, TimeChange),
     /// Run `odradek likelihood` to find when the failure became likely.
     AskLikelihood,
     /// Start a job, stopping the current one.
@@ -221,6 +224,7 @@ impl Command {
                 | C::RunDraft
                 | C::Prefill(_)
                 | C::TryFix(_)
+                | C::MoveFault(..)
                 | C::TryLesson
                 | C::AskLikelihood
                 | C::Run(_)

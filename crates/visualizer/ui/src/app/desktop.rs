@@ -32,6 +32,7 @@ impl App {
             Command::AskSave => self.ask_save(),
             Command::SaveTest => self.save_test(),
             Command::TryFix(flags) => self.change_and_run(|draft| flags.iter().try_for_each(|flag| draft.set(flag))),
+            Command::MoveFault(id, change) => self.change_and_run(|draft| draft.move_fault(id.as_str(), change)),
             Command::TryLesson => self.try_lesson(),
             Command::AskLikelihood => self.start_likelihood(),
             Command::Run(job) => self.start_run(*job),

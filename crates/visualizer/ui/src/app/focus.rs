@@ -65,7 +65,8 @@ impl Focus {
     /// outline's violations.
     pub fn on_violation(self, model: &Model, violation: usize) -> Focus {
         let Some(item) = model.outline().violations.get(violation) else { return self };
-        self.on_event(model, item.commits.unwrap_or(item.index)).on_evidence(model, violation)
+        let event = (model.support().navigation.moment_of_violation)(model, item.commits.unwrap_or(item.index));
+        self.on_event(model, event).on_evidence(model, violation)
     }
 
     /// The selected queue, or else the selected partition.

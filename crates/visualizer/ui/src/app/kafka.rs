@@ -8,8 +8,12 @@ use super::focus::{Focus, partition_and_offset};
 use crate::layout::{diverged, first_lost};
 use crate::model::{Model, ViolationItem};
 
-pub(crate) const NAVIGATION: Navigation =
-    Navigation { first_event: |_| 0, select: |_, name| Ok(Command::Node(name)), on_evidence };
+pub(crate) const NAVIGATION: Navigation = Navigation {
+    first_event: |_| 0,
+    select: |_, name| Ok(Command::Node(name)),
+    moment_of_violation: |_, event| event,
+    on_evidence,
+};
 
 /// Selects the offset at which the logs diverge, or the lost record.
 fn on_evidence(focus: Focus, model: &Model, item: &ViolationItem) -> Focus {

@@ -12,6 +12,7 @@ use trace::broker_name;
 
 use crate::app::pace::Pace;
 use crate::model::Model;
+use crate::typography::prose;
 
 /// Lines within this time of a moment's first line belong to that moment, in ns. An election and the notes that it
 /// triggers are a few milliseconds apart.
@@ -32,7 +33,7 @@ pub(crate) struct Line {
 
 impl Line {
     fn new(at: u64, kind: Kind, text: String) -> Line {
-        Line { at, kind, text, unbroken_from: None, details: Vec::new() }
+        Line { at, kind, text: prose(&text), unbroken_from: None, details: Vec::new() }
     }
 }
 

@@ -1,6 +1,6 @@
 //! Moves the focus in a trace of a queue broker.
 
-use trace::Name;
+use trace::{Name, Phase};
 
 use super::Navigation;
 use super::command::Command;
@@ -11,6 +11,7 @@ pub(crate) const NAVIGATION: Navigation = Navigation {
     // No queue exists at the start of a trace.
     first_event: |model| model.len() / 2,
     select,
+    moment_of_violation,
     on_evidence,
 };
 
@@ -23,6 +24,12 @@ fn select(model: &Model, name: Name) -> Result<Command, String> {
         let message = model.find_message(name.as_str()).map(Command::Message);
         message.ok_or_else(|| format!("The trace has no node, queue or message {name}."))
     }
+}
+
+/// The final read empties the queues, so a violation that is found afterwards is shown before that read.
+fn moment_of_violation(model: &Model, event: usize) -> usize {
+    let final_read = model.history().phases.iter().find(|(_, phase)| *phase == Phase::Verify);
+    final_read.map_or(event, |(index, _)| event.min(index.saturating_sub(1)))
 }
 
 /// Selects the queue of the violation.

@@ -1,28 +1,17 @@
 //! Builds the editor's forms from a scenario's text, and from the declarations of its keys, faults and settings.
 
-use plan::{Direction, Duration, Fallback, Keep, Kind, Plan, Scope, Setting, System, Takes, fault_form};
+use plan::{Direction, Duration, Fallback, Keep, Kind, Plan, Scope, Setting, System, TableForm, Takes, fault_form};
 use toml_edit::{DocumentMut, InlineTable, Value};
 
 use crate::run::draft::document::{CONFIG, Edit, KeyPath, Part, Section, sections};
+use crate::run::timing::length_key;
 
 /// The table of faults.
 pub(crate) const FAULT: &str = "fault";
-/// The tables that the editor can add. The others need files or programs, or only matter to other commands.
-const ADDABLE_TABLES: [&str; 13] = [
-    "topic",
-    "queue",
-    "exchange",
-    "binding",
-    "policy",
-    "producer",
-    "consumer",
-    "processor",
-    "group",
-    "phases",
-    "network",
-    "disk",
-    "expect",
-];
+/// The tables that the editor does not add, because they need files or programs.
+const TABLES_OF_PROGRAMS: [&str; 7] = ["caller", "original", "secret", "server", "service", "stub", "user"];
+/// Likewise those that only matter to other commands, or have a menu of their own.
+const OTHER_TABLES: [&str; 6] = ["chaos", "control", FAULT, "note", "reseed", "variant"];
 /// The table `fault` declares further keys, which only some kinds take.
 const KEYS_OF_ANY_FAULT: [&str; 5] = ["at", "when", "after", "id", "optional"];
 /// The most partitions whose leader is offered as the target of a fault.
@@ -167,8 +156,7 @@ impl Form {
 
     /// The key that ends a fault, and its value. That is `None` if the fault lasts until the run settles.
     pub fn length(&self) -> Option<(&'static str, Option<Duration>)> {
-        let parameters = fault_form(self.field("kind")?.value.as_str()?)?.parameters;
-        let key = ["for", "down"].into_iter().find(|key| parameters.iter().any(|parameter| parameter.name == *key))?;
+        let key = length_key(fault_form(self.field("kind")?.value.as_str()?)?)?;
         Some((key, self.field(key).and_then(|field| Duration::parse(field.value.as_str()?).ok())))
     }
 
@@ -227,10 +215,15 @@ fn default_of(setting: &Setting) -> Value {
     }
 }
 
+fn is_addable(table: &TableForm) -> bool {
+    let is_top_level = table.header.trim_matches(['[', ']']) == table.name && !table.name.contains('.');
+    is_top_level && !TABLES_OF_PROGRAMS.contains(&table.name) && !OTHER_TABLES.contains(&table.name)
+}
+
 /// The tables that can be added. A further element of a list begins as a copy of the last.
 pub(crate) fn table_additions(document: &DocumentMut, system: System) -> Vec<Addition> {
     let (sections, mut additions) = (sections(document), Vec::new());
-    for table in system.tables().filter(|table| ADDABLE_TABLES.contains(&table.name)) {
+    for table in system.tables().filter(|table| is_addable(table)) {
         let own = Vec::from_iter(sections.iter().filter(|section| section.name == table.name));
         let mut examples =
             system.keys_of(table.name).filter_map(|key| Some((key.name, key.example.parse::<Value>().ok()?)));

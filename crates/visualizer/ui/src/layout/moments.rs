@@ -7,6 +7,7 @@ use trace::Name;
 use super::counts::{channel_of, is_read, wait_reason};
 use super::format_time;
 use crate::model::{Channel, Model, Wait};
+use crate::typography::prose;
 
 /// The place to which a row of a comparison leads.
 #[derive(Clone, PartialEq, Debug)]
@@ -28,7 +29,7 @@ pub(crate) fn moments(review: &Review, models: [&Model; 2], names: &[String; 2])
         let cell = new.cells.iter().find(|cell| cell.figure.name() == row.name)?;
         let side = usize::from(base.spread(&cell.figure)?.worst <= cell.spread.worst);
         let (at, channel, cause) = find(models[side], cell.figure.metric)?;
-        let cause = cause.map(|cause| format!(": {}", cause.replace('`', ""))).unwrap_or_default();
+        let cause = cause.map(|cause| format!(": {}", prose(&cause))).unwrap_or_default();
         Some(Moment { at, channel, text: format!("{} at {}{cause}", names[side], format_time(at)) })
     };
     review.rows.iter().map(moment).collect()

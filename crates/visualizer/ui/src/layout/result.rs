@@ -1,5 +1,7 @@
 //! Builds the result table of a run, with a row for each service, group and queue.
 
+use results::variants::longest_outages;
+
 use super::services::describe_waits;
 use super::{CountsIn, Thing, grouped};
 use crate::model::{Model, service_of};
@@ -22,6 +24,8 @@ pub struct ResultRow {
 pub struct ResultTable {
     /// The reason from `verdict.json`, if that file exists.
     pub verdict: Option<String>,
+    /// The longest waits, as the verdict has them.
+    pub longest_waits: Option<String>,
     /// Services, then groups or queues, by name.
     pub rows: Vec<ResultRow>,
 }
@@ -55,5 +59,19 @@ pub fn result_table(model: &Model) -> ResultTable {
         rows.push(ResultRow { thing: Thing::Service(service), name: service.to_string(), did: did.join(", "), waited });
     }
     rows.extend((model.layouts().result_rows)(model));
-    ResultTable { verdict: model.record().map(|record| record.reason.clone()), rows }
+    ResultTable {
+        verdict: model.record().map(|record| record.reason.clone()),
+        longest_waits: longest_waits(model),
+        rows,
+    }
+}
+
+/// For example `longest wait: 8.2 s to write, 14.0 s to read`.
+fn longest_waits(model: &Model) -> Option<String> {
+    let record = model.verdict_record()?;
+    let mut parts = Vec::new();
+    for (waits, purpose) in [(longest_outages(record), "to write"), (&record.read_wait_seconds, "to read")] {
+        parts.extend(waits.values().copied().reduce(f64::max).map(|seconds| format!("{seconds:.1} s {purpose}")));
+    }
+    if parts.is_empty() { None } else { Some(format!("longest wait: {}", parts.join(", "))) }
 }

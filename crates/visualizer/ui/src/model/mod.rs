@@ -9,6 +9,7 @@ mod comparison;
 mod conditions;
 mod effects;
 mod facts;
+pub(crate) mod faults;
 mod flights;
 mod follow;
 mod history;

@@ -5,6 +5,7 @@ use plan::Plan;
 use trace::{Event, EventKind, FaultTarget, Name, NodeName};
 
 use crate::system::Support;
+use crate::typography::prose;
 
 /// A violation in the outline.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -141,7 +142,7 @@ impl Outline {
                         oracle: *oracle,
                         signature: *signature,
                         subject: *subject,
-                        summary: summary.to_string(),
+                        summary: prose(summary),
                         commits: cause,
                         expected,
                     },

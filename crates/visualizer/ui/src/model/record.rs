@@ -102,6 +102,11 @@ impl Model {
         self.verdict.as_ref()?.explanation.as_ref()
     }
 
+    /// All figures of the verdict.
+    pub(crate) fn verdict_record(&self) -> Option<&outcome::RunRecord> {
+        Some(&self.verdict.as_ref()?.record)
+    }
+
     /// The file or the built-in name of the run's scenario.
     pub(crate) fn source(&self) -> Option<&str> {
         self.verdict.as_ref()?.source.as_deref()

@@ -11,7 +11,7 @@ use crate::layout::moments::Moment;
 use crate::model::{At, Divergence, Model};
 use crate::panels::{Scene, mark};
 use crate::theme::thin;
-use crate::typography::{Bold, size};
+use crate::typography::{Bold, prose, size};
 
 const ROW_HEIGHT: f32 = 18.0;
 
@@ -49,7 +49,7 @@ pub(crate) fn summary(scene: &Scene, description: Option<&[String; 2]>, ui: &mut
                 if link.on_hover_text("Go to the first difference").clicked() {
                     commands.push(Command::FirstDifference);
                 }
-                ui.label(fonts::readable(ui.ctx(), detail).0.as_ref());
+                ui.label(fonts::readable(ui.ctx(), &prose(detail)).0.as_ref());
             });
         });
     });
@@ -63,7 +63,7 @@ pub(crate) fn run_heading(scene: &Scene, name: &str, title: &str, result: &str, 
             ui.label(RichText::new(name).size(size::LARGE).bold());
             ui.label(RichText::new(title).color(scene.tokens.muted));
         });
-        ui.label(fonts::readable(ui.ctx(), result).0);
+        ui.label(fonts::readable(ui.ctx(), &prose(result)).0);
     });
 }
 
@@ -94,7 +94,7 @@ pub(crate) fn review(
                 ui.allocate_ui_with_layout(size, egui::Layout::left_to_right(egui::Align::Center), |ui| {
                     ui.set_width(size.x);
                     ui.add(
-                        egui::Label::new(RichText::new(fonts::readable(ui.ctx(), cell).0).color(colour))
+                        egui::Label::new(RichText::new(fonts::readable(ui.ctx(), &prose(cell)).0).color(colour))
                             .truncate()
                             .selectable(false),
                     );

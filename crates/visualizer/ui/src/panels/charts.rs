@@ -2,7 +2,7 @@
 
 use egui::text::LayoutJob;
 use egui::{Color32, Rect, Sense, Ui, UiBuilder, WidgetInfo, accesskit::Role, vec2};
-use egui_plot::{Plot, Span};
+use egui_plot::{GridMark, Plot, Span};
 
 use super::events::text_format;
 use super::{Scene, grid, small};
@@ -73,6 +73,7 @@ fn show_chart(scene: &Scene, chart: &Chart, ui: &mut Ui, commands: &mut Vec<Comm
         .show_background(false)
         .grid_color(thin(tokens.line, 0.8))
         .grid_spacing(12.0..=120.0)
+        .y_grid_spacer(move |_| value_marks(peak))
         .custom_x_axes(vec![
             egui_plot::AxisHints::new_x()
                 .label_spacing(28.0..=32.0)
@@ -135,6 +136,13 @@ fn show_chart(scene: &Scene, chart: &Chart, ui: &mut Ui, commands: &mut Vec<Comm
     });
 }
 
+/// Two to four marks at round values from 0 to `peak`. egui_plot's own are powers of ten, of which a low chart may show only 0.
+fn value_marks(peak: f64) -> Vec<GridMark> {
+    let mut steps = (0..18).flat_map(|power| [1.0, 2.0, 5.0].map(|digit| digit * 10f64.powi(power)));
+    let step_size = steps.find(|step| peak / step < 3.5).unwrap_or(peak);
+    (0..4).map(|index| GridMark { value: f64::from(index) * step_size, step_size }).collect()
+}
+
 /// A value of an axis without the error of its multiplication.
 pub(super) fn tick(value: f64) -> String {
     ((value * 1e6).round() / 1e6 + 0.0).to_string()
@@ -142,7 +150,7 @@ pub(super) fn tick(value: f64) -> String {
 
 /// The height of the title and the legend. It does not depend on the values, so that the plot keeps its size.
 fn caption_height(chart: &Chart, width: f32) -> f32 {
-    let legend: f32 = chart.series.iter().map(|series| (series.name.len() + 8) as f32 * 5.8).sum();
+    let legend: f32 = chart.series.iter().map(|series| (series.name.len() + 9) as f32 * 5.8).sum();
     if legend > width { CAPTION_HEIGHT } else { CAPTION_HEIGHT - 13.0 }
 }
 
@@ -151,7 +159,7 @@ fn caption(scene: &Scene, chart: &Chart, now: u64, width: f32, ui: &Ui) -> std::
     let mut job = LayoutJob::default();
     job.append(&format!("{}\n", chart.title), 0.0, text_format(small(), scene.tokens.text));
     for (index, series) in chart.series.iter().enumerate() {
-        let entry = format!("{} {}", series.name, chart.format(series.value_at(now))).replace(' ', "\u{a0}");
+        let entry = format!("{}: {}", series.name, chart.format(series.value_at(now))).replace(' ', "\u{a0}");
         job.append(&format!("{entry}   "), 0.0, text_format(small(), colour_of(series.ink, index, scene.tokens)));
     }
     job.wrap.max_width = width;

@@ -10,7 +10,7 @@ use crate::app::command::Command;
 use crate::app::fonts;
 use crate::layout::counts::{self, COLUMNS, Count, Counted, Item, ListOptions, Value};
 use crate::model::{Channel, Severity};
-use crate::typography::{Bold, size};
+use crate::typography::{Bold, prose, size};
 
 const ROW_HEIGHT: f32 = 20.0;
 const MAX_VISIBLE_ROWS: f32 = 12.5;
@@ -30,7 +30,7 @@ pub(super) fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     if has_waits {
         let text = counts::describe_longest_wait(scene.instant(), None).unwrap_or_default();
         let (_, rect) = ui.allocate_space(vec2(ui.available_width(), 15.0));
-        let text = RichText::new(fonts::readable(ui.ctx(), &text).0).small().color(scene.tokens.waiting);
+        let text = RichText::new(fonts::readable(ui.ctx(), &prose(&text)).0).small().color(scene.tokens.waiting);
         ui.new_child(egui::UiBuilder::new().max_rect(rect.shrink2(vec2(4.0, 0.0))))
             .add(egui::Label::new(text).truncate());
     }

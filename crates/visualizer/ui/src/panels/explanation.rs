@@ -8,7 +8,7 @@ use super::{Scene, inspector, outline, result};
 use crate::app::command::Command;
 use crate::app::layouts::Preset;
 use crate::theme::Tokens;
-use crate::typography::Bold;
+use crate::typography::{Bold, prose};
 
 /// The number of ranges of affected records that are listed.
 const MAX_RANGES: usize = 6;
@@ -54,7 +54,7 @@ pub(crate) fn sentences(explanation: &Explanation, tokens: &Tokens, ui: &mut Ui)
 
 fn show_sentence(label: &str, text: &str, ui: &mut Ui) {
     let mut job = LayoutJob::default();
-    for part in [RichText::new(label).bold(), RichText::new(text.replace('`', ""))] {
+    for part in [RichText::new(label).bold(), RichText::new(prose(text))] {
         part.append_to(&mut job, ui.style(), FontSelection::Default, Align::Center);
     }
     ui.label(job);
@@ -65,7 +65,7 @@ pub(crate) fn steps(explanation: &Explanation, tokens: &Tokens, ui: &mut Ui) {
     Grid::new("steps").spacing([16.0, 2.0]).show(ui, |ui| {
         for step in &explanation.steps {
             let colour = colour_of(step.kind, tokens);
-            ui.colored_label(colour, step.text.replace('`', ""));
+            ui.colored_label(colour, prose(&step.text));
             ui.colored_label(colour, &step.remark);
             step.code.iter().for_each(|line| show_line(line, tokens, ui));
             ui.end_row();

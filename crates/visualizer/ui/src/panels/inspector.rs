@@ -14,7 +14,7 @@ use crate::model::wording::node;
 use crate::model::{RecordId, Severity};
 use crate::panels::events::{append_node, text_format};
 use crate::panels::{Scene, queue, severity_colour, severity_glyph};
-use crate::typography::{Bold, size};
+use crate::typography::{Bold, prose, size};
 
 /// Further effects are only counted.
 const MAX_EFFECTS: usize = 12;
@@ -61,16 +61,16 @@ pub(super) fn show_explanation(scene: &Scene, explanation: &Explanation, ui: &mu
         // The panels that list the steps of the run's own harm have it above them.
         let is_repeated = model.explanation().is_some_and(|it| it.harm == explanation.harm);
         if !(is_repeated && scene.view.shows_any(&[Pane::Result, Pane::Explanation])) {
-            ui.label(RichText::new(fonts::readable(ui.ctx(), &format!("{}.", explanation.harm)).0).bold());
+            ui.label(RichText::new(fonts::readable(ui.ctx(), &format!("{}.", prose(&explanation.harm))).0).bold());
         }
         for (number, step) in (1..).zip(&explanation.steps) {
             let glyph = if step.kind == StepKind::Fault { "\u{26a1}".to_owned() } else { number.to_string() };
             let of_event = step.event.and_then(|id| model.index_of(EventId(id)));
             let index = of_event.or(step.at.map(|at| model.index_at(at)));
             let colour = super::explanation::colour_of(step.kind, tokens);
-            let text = step.text.replace('`', "");
+            let text = prose(&step.text);
             let entry = Entry { glyph: &glyph, node: Name::new(""), text: &text, colour, time: &step.remark };
-            let label = format!("why {number}: {}", step.text);
+            let label = format!("why {number}: {text}");
             if entry.show(scene, ui, index == Some(scene.view.focus.event), &label).clicked() {
                 commands.extend(index.map(Command::StepOfViolation));
             }

@@ -10,6 +10,7 @@ use crate::layout::format_time;
 use crate::model::At;
 use crate::panels::{Scene, body, mark, small};
 use crate::theme::thin;
+use crate::typography::prose;
 
 /// The width of the column of times.
 const TIME_WIDTH: f32 = 58.0;
@@ -33,7 +34,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
 }
 
 fn show_text(ui: &mut Ui, text: &str, size: f32, colour: Color32) {
-    let text = fonts::readable(ui.ctx(), &state::one_line(text)).0.into_owned();
+    let text = fonts::readable(ui.ctx(), &prose(&state::one_line(text))).0.into_owned();
     ui.label(RichText::new(text).size(size).color(colour));
 }
 
@@ -85,7 +86,7 @@ fn show_diagram(scene: &Scene, ui: &mut Ui, diagram: &Diagram<'_>, commands: &mu
             Tone::Warning => tokens.waiting,
             Tone::Bad => tokens.violation_text,
         };
-        let (time, text) = (format_time(row.at), fonts::readable(ui.ctx(), &label(row)).0.into_owned());
+        let (time, text) = (format_time(row.at), fonts::readable(ui.ctx(), &prose(&label(row))).0.into_owned());
         let description = format!("journey at {time}: {text}");
         let galley = ui.painter().layout(text, body(), colour, (width - label_left(diagram) - 12.0).max(80.0));
         let (_, rect) = ui.allocate_space(vec2(width, galley.size().y + 2.0 * PADDING));

@@ -43,7 +43,7 @@ pub(super) fn show_violations(scene: &Scene, is_open: bool, ui: &mut Ui, command
         for (i, item) in items.iter().enumerate() {
             let text = RichText::new(format!("\u{26a0} {}", item.oracle)).color(scene.tokens.violation_text);
             let label = format!("violation {}: {}", i + 1, item.oracle);
-            let selected = [Some(item.index), item.commits].contains(&Some(scene.view.focus.event));
+            let selected = scene.view.focus.violation == Some(i) || item.commits == Some(scene.view.focus.event);
             let expected = if item.expected { "\nThe scenario expects it." } else { "" };
             // A click goes to the event that committed the violation, so show that event's time.
             let at = item.commits.map_or(item.at, |index| scene.model.at(index));

@@ -6,7 +6,7 @@ use figures::outcome::{Figure, Outcome};
 use crate::app::command::Command;
 use crate::layout::{ResultRow, Thing};
 use crate::panels::{Scene, explanation};
-use crate::typography::{Bold, size};
+use crate::typography::{Bold, prose, size};
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
@@ -20,7 +20,7 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
 pub(super) fn show_harm(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let Some(explanation) = scene.model.explanation() else { return };
     let colour = if scene.model.failure().is_some() { scene.tokens.violation_text } else { scene.tokens.text };
-    ui.label(RichText::new(format!("{}.", explanation.harm)).size(size::LARGE).bold().color(colour));
+    ui.label(RichText::new(format!("{}.", prose(&explanation.harm))).size(size::LARGE).bold().color(colour));
     explanation::sentences(explanation, scene.tokens, ui);
     let settings = explanation.fix.as_ref().map(|fix| fix.tried.clone()).unwrap_or_default();
     let has_settings = !settings.is_empty();
@@ -46,7 +46,11 @@ pub(super) fn show_totals(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command
         if let Some(verdict) = &scene.result.verdict
             && scene.model.failure().is_none()
         {
-            ui.label(RichText::new(verdict).small().color(scene.tokens.muted));
+            ui.label(RichText::new(prose(verdict)).small().color(scene.tokens.muted));
+        }
+        if let Some(waits) = &scene.result.longest_waits {
+            ui.label(waits)
+                .on_hover_text("A record's wait to read lasts from its sending until its processing starts.");
         }
         ui.add_space(4.0);
         for row in &scene.result.rows {

@@ -9,7 +9,7 @@ use crate::app::command::Command;
 use crate::model::results::Results;
 use crate::model::sweep::Sweep;
 use crate::theme::Tokens;
-use crate::typography::{Bold, size};
+use crate::typography::{Bold, prose, size};
 
 /// The width of the text, in points.
 const MAX_WIDTH: f32 = 1100.0;
@@ -31,11 +31,11 @@ fn show_page(page: &Page, sweep: Option<&Sweep>, tokens: &Tokens, ui: &mut Ui, c
     } else {
         tokens.violation_text
     }));
-    page.reasons.iter().for_each(|reason| _ = ui.label(reason.replace('`', "")));
+    page.reasons.iter().for_each(|reason| _ = ui.label(prose(reason)));
     ui.add_space(8.0);
     for (index, entry) in page.entries.iter().enumerate() {
         let colour = if entry.accepted.is_some() { tokens.waiting } else { tokens.violation_text };
-        let title = RichText::new(format!("{}  {} ({})", entry.label, entry.explanation.harm, entry.status()))
+        let title = RichText::new(format!("{}  {} ({})", entry.label, prose(&entry.explanation.harm), entry.status()))
             .size(size::LARGE)
             .color(colour);
         let header = egui::CollapsingHeader::new(title)
@@ -51,7 +51,7 @@ fn show_page(page: &Page, sweep: Option<&Sweep>, tokens: &Tokens, ui: &mut Ui, c
     }
     show_grid(page, tokens, ui, commands);
     ui.add_space(4.0);
-    page.notes.iter().for_each(|note| _ = ui.colored_label(tokens.muted, note));
+    page.notes.iter().for_each(|note| _ = ui.colored_label(tokens.muted, prose(note)));
     ui.add_space(24.0);
 }
 
@@ -60,10 +60,10 @@ fn code(text: impl Into<String>, colour: Color32) -> RichText {
 }
 
 fn show_entry(entry: &Entry, tokens: &Tokens, ui: &mut Ui, commands: &mut Vec<Command>) {
-    ui.label(format!("When: {}", entry.example));
+    ui.label(format!("When: {}", prose(&entry.example)));
     explanation::sentences(&entry.explanation, tokens, ui);
     explanation::steps(&entry.explanation, tokens, ui);
-    entry.caveats.iter().for_each(|text| _ = ui.label(text));
+    entry.caveats.iter().for_each(|text| _ = ui.label(prose(text)));
     entry.accepted.iter().for_each(|reason| _ = ui.label(format!("Accepted: {reason}")));
     ui.label(code(format!("{}    odradek {}", entry.name, entry.explanation.command), tokens.muted));
     ui.collapsing("Evidence", |ui| show_evidence(entry, tokens, ui));
@@ -78,13 +78,13 @@ fn show_entry(entry: &Entry, tokens: &Tokens, ui: &mut Ui, commands: &mut Vec<Co
 }
 
 fn show_evidence(entry: &Entry, tokens: &Tokens, ui: &mut Ui) {
-    ui.label(&entry.summary);
+    ui.label(prose(&entry.summary));
     Grid::new("code").spacing([16.0, 2.0]).show(ui, |ui| {
         for row in &entry.code {
             let colour = if row.is_caller { tokens.muted } else { tokens.text };
             ui.label(code(row.place(), colour));
-            ui.label(code(&row.text, colour));
-            ui.colored_label(colour, &row.remark);
+            ui.label(code(if row.line.is_some() { row.text.clone() } else { prose(&row.text) }, colour));
+            ui.colored_label(colour, prose(&row.remark));
             ui.end_row();
         }
     });
@@ -101,8 +101,8 @@ fn show_difference(difference: &Difference, tokens: &Tokens, ui: &mut Ui) {
                 DifferenceKind::Equal => tokens.muted,
                 _ => tokens.text,
             };
-            ui.label(code(format!("{} {}", row.kind.symbol(), row.label), colour));
-            ui.colored_label(colour, &row.remark);
+            ui.label(code(format!("{} {}", row.kind.symbol(), prose(&row.label)), colour));
+            ui.colored_label(colour, prose(&row.remark));
             ui.end_row();
         }
     });

@@ -12,7 +12,7 @@ use crate::panels::story::short_time;
 use crate::panels::toolbar::{self, language_name, primary_button};
 use crate::panels::{Scene, whole_words};
 use crate::theme::Tokens;
-use crate::typography::{Bold, size};
+use crate::typography::{Bold, prose, size};
 
 /// The height of a row of the headline, and of the caption.
 const ROW_HEIGHT: f32 = 20.0;
@@ -90,7 +90,7 @@ fn show_result(scene: &Scene, story: &Story, ui: &mut Ui, commands: &mut Vec<Com
         Some(failure) if scene.view.shows_any(&[Pane::Result, Pane::Explanation]) => format!("{}.", failure.harm),
         _ => story.sentence.clone(),
     };
-    ui.label(RichText::new(format!("{glyph}{}", sentence.replace('`', ""))).color(colour));
+    ui.label(RichText::new(format!("{glyph}{}", prose(&sentence))).color(colour));
     if let Some((index, fault)) = &story.fault {
         let text = RichText::new(format!("\u{26a1} {fault}")).color(scene.tokens.link);
         let link = ui.add(egui::Button::new(text).frame(false).wrap_mode(egui::TextWrapMode::Extend));

@@ -8,7 +8,7 @@ use super::charts::{line_colour, tick};
 use crate::app::command::Command;
 use crate::model::sweep::{Point, Sweep};
 use crate::theme::Tokens;
-use crate::typography::{Bold, size};
+use crate::typography::{Bold, prose, size};
 
 const PLOT_HEIGHT: f32 = 230.0;
 /// The pointer hits a point within this distance, in points.
@@ -55,7 +55,7 @@ fn show_table(table: &Table, tokens: &Tokens, ui: &mut Ui) {
             ui.end_row();
         }
     });
-    layout.weaker.iter().for_each(|text| _ = ui.colored_label(tokens.waiting, text.replace('`', "")));
+    layout.weaker.iter().for_each(|text| _ = ui.colored_label(tokens.waiting, prose(text)));
     layout.notes.iter().for_each(|text| _ = ui.weak(text));
 }
 

@@ -10,6 +10,7 @@ pub(crate) mod kafka;
 mod process;
 mod scenarios;
 mod template;
+pub(crate) mod timing;
 
 pub(crate) use self::template::offered_faults;
 pub use experiment::Experiment;

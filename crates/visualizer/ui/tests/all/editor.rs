@@ -37,7 +37,7 @@ fn fill(harness: &mut Harness<App>, label: &str, text: &str) {
 }
 
 fn drag(harness: &mut Harness<App>, label: &str, distance: f32) {
-    let from = harness.get_by_label(label).rect().center();
+    let from = harness.get_all_by_label_contains(label).last().unwrap().rect().center();
     harness.hover_at(from);
     harness.drag_at(from);
     harness.run_steps(2);
@@ -81,6 +81,30 @@ fn forms_build_a_cluster_that_loses_records_and_its_fix_is_saved_as_a_test_that_
     let tested =
         std::process::Command::new(real_program()).arg("test").arg(&file).current_dir(&folder).output().unwrap();
     assert!(tested.status.success(), "{}", String::from_utf8_lossy(&tested.stdout));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_fault_that_is_dragged_on_the_timeline_runs_again_at_a_round_time_and_with_a_new_length() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut harness = start(folder.path());
+    harness.state_mut().show_example();
+    harness.run_steps(4);
+    let times = |harness: &Harness<App>| {
+        let fault = &model(harness).outline().faults[0];
+        [fault.at, fault.ended.unwrap().1 - fault.at].map(|nanos| nanos / 1_000_000)
+    };
+    let mut drag_and_keep = |label: &str, distance: f32| {
+        let before = times(&harness);
+        drag(&mut harness, label, distance);
+        wait_for_label(&mut harness, "Keep only the second");
+        click(&mut harness, &["Keep only the second"]);
+        (before, times(&harness))
+    };
+    let ([start, length], [later, same]) = drag_and_keep("fault bar ", 40.0);
+    assert!(later > start && later % 500 == 0 && same == length, "{start} ms to {later} ms, for {same} ms");
+    let (_, [same, shorter]) = drag_and_keep("end of the fault ", -40.0);
+    assert!(same == later && shorter < length && shorter % 500 == 0, "at {same} ms, for {shorter} ms");
 }
 
 #[test]

@@ -124,3 +124,21 @@ fn traces_of_old_releases_have_leaders_clients_and_flows() {
         assert!((1..15).any(has_everything), "{release}");
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_line_of_a_queue_leads_to_the_broker_to_which_its_client_is_connected() {
+    let trace_of = |arguments| crate::support::new_trace(tempfile::tempdir().unwrap().path(), arguments);
+    let split_brain = trace_of(&["rabbitmq/mirrored-split-brain", "--variant", "ignore"]);
+    assert_flow(&content(&split_brain, 80), "shop-0 -> broker-1 passes");
+    assert_flow(&content(&trace_of(&["rabbitmq/mail"]), 16), "broker-2 -> mailer-0 passes");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_brokers_of_a_zone_are_adjacent() {
+    let racks = r#"cluster.broker=[{id=1,rack="a"},{id=2,rack="b"},{id=3,rack="a"}]"#;
+    let model = crate::support::new_trace(tempfile::tempdir().unwrap().path(), &["basics", "--set", racks]);
+    let brokers = content(&model, 20).brokers.into_iter().map(|it| format!("{} {}", it.node.name, it.zone.unwrap()));
+    assert_eq!(Vec::from_iter(brokers), ["broker-1 a", "broker-3 a", "broker-2 b"]);
+}

@@ -12,7 +12,7 @@ use visualizer_ui::model::{Model, load};
 
 use crate::queues::{assert_shown, screen};
 use crate::runs::wait_until;
-use crate::support::{go_to, harness, has_label, new_trace, open_in, run, stored_trace};
+use crate::support::{focus, go_to, harness, has_label, model, new_trace, odradek, open_in, run, stored_trace};
 
 fn trace_of(arguments: &[&str]) -> Model {
     new_trace(tempfile::tempdir().unwrap().path(), arguments)
@@ -118,4 +118,48 @@ fn the_map_counts_lost_records_from_the_moment_of_their_loss() {
     assert_shown(&harness, &["count: 507 lost"]);
     run(&mut harness, Command::Partition(Partition::new("orders", 0)));
     assert!(!has_label(&harness, "auditor"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn unread_messages_are_shown_before_the_final_read_with_the_waits_of_the_result() {
+    let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/data/backlog.toml");
+    let folder = tempfile::tempdir().unwrap();
+    let printed = odradek(folder.path(), &["run", scenario, "--seed", "5", "--out", "run"]);
+    let mut harness = open_in(load(&folder.path().join("run/trace.jsonl.zst")).wait().unwrap().model, Preset::Watch);
+    run(&mut harness, Command::ShowWhy);
+    let state = model(&harness).state_at(focus(&harness));
+    assert!(state.queue("mail").unwrap().depth() > 0, "{printed}");
+
+    let line = printed.lines().find(|line| line.starts_with("longest wait: ")).unwrap();
+    assert_shown(&harness, &[&line.replace(" (support)", "").replace(" (warehouse)", "")]);
+    // Its publisher has no confirms, and so does not wait itself.
+    assert!(printed.contains("warehouse  reads nothing from orders"), "{printed}");
+    let waits = model(&harness).waits("warehouse".into());
+    assert!(waits.iter().any(|wait| wait.lasted() >= 10_000_000_000), "{waits:?}");
+    go_to(&mut harness, "30s");
+    assert_shown(&harness, &["count: 1 without a majority"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_reader_that_waits_at_a_former_leader_says_so() {
+    let mut harness = open_in(Model::example(), Preset::Watch);
+    go_to(&mut harness, "23s");
+    assert_shown(&harness, &["mail-service-0 last read from broker-1, which still thinks that it leads"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_layout_shows_the_backticks_of_a_sentence() {
+    let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/data/backlog.toml");
+    let mut harness =
+        open_in(trace_of(&[scenario, "--seed", "5", "--set", "intent=No `mail` is lost."]), Preset::Watch);
+    for preset in [Preset::Watch, Preset::Triage, Preset::Topics, Preset::Health, Preset::Events] {
+        run(&mut harness, Command::Layout(preset));
+        for command in [Command::First, Command::Last] {
+            run(&mut harness, command);
+            assert_eq!(screen(&harness).lines().find(|line| line.contains('`')), None, "{preset:?}");
+        }
+    }
 }

@@ -1,17 +1,33 @@
 //! Finds the obstacle that keeps a producer or a reader of Kafka waiting at one instant.
 
-use state::ClusterState;
-use trace::{Name, Partition, broker_name};
+use state::{ClusterState, ReplicaRole};
+use trace::{Name, Partition, broker_id, broker_name};
 
-use crate::model::{Awaited, Channel, Condition, Model, Wait};
+use crate::model::{Awaited, Channel, Condition, Model, Wait, service_of};
 
 pub(super) fn obstacle(model: &Model, state: &ClusterState, service: Name, wait: &Wait) -> Option<String> {
     let of_partition = || of_partition(model, state, wait.partition);
     if wait.awaited == Awaited::Records {
-        of_reader(model, state, service, wait.partition).or_else(of_partition)
+        of_reader(model, state, service, wait.partition)
+            .or_else(of_partition)
+            .or_else(|| of_stale_leader(model, state, service, wait.partition))
     } else {
         of_partition()
     }
+}
+
+/// A reader whose last records came from a broker that has lost the leadership without learning of it.
+fn of_stale_leader(model: &Model, state: &ClusterState, service: Name, partition: Partition) -> Option<String> {
+    let (known, index) = (state.partitions.get(&partition)?, model.index_at(state.at));
+    for node in state.clients.keys().filter(|node| service_of(**node) == Some(service)) {
+        let Some(route) = model.traffic().reads.get(&(*node, Channel::Partition(partition))) else { continue };
+        let Some(via) = route.via.at(index).filter(|_| route.is_open.at(index) == Some(true)) else { continue };
+        let Some(id) = broker_id(via.broker).filter(|id| known.leader != Some(*id)) else { continue };
+        if known.replicas.get(&id).is_some_and(|replica| replica.role == ReplicaRole::Leader) {
+            return Some(format!("{node} last read from {}, which still thinks that it leads", via.broker));
+        }
+    }
+    None
 }
 
 /// The reason why no record of a partition is committed.

@@ -7,6 +7,8 @@ use super::{Marker, OperationColumn, counts_by_column, markers, phases};
 use crate::layout::{Axis, LagLane, ServiceLane, Span, View, WaitBar, format_time, grouped};
 use crate::model::wording::node::is_final_stop;
 use crate::model::{CaptionKind, Downtime, FaultItem, Interval, Model, service_of};
+use crate::run::plan_of;
+use crate::run::timing::Timing;
 
 /// The width of a column of activity, in points.
 pub(super) const COLUMN_WIDTH: f32 = 3.0;
@@ -61,7 +63,7 @@ pub(super) fn fault_rows(model: &Model, view: &View, label_rows: usize, max_rows
     let mut rows: Vec<(Row, f32, f32)> = Vec::new();
     for fault in &model.outline().faults {
         let in_view = |view: &View| Span::of(model, view, fault.index, fault.ended.map(|(index, _)| index));
-        let Some(placed) = in_view(&whole).map(|span| fault_bar(fault, span)) else { continue };
+        let Some(placed) = in_view(&whole).map(|span| fault_bar(model, fault, span)) else { continue };
         let (x, end) = (placed.span.x, placed.span.end());
         let label_width = placed.labels[0].chars().count() as f32 * CHARACTER_WIDTH + 6.0;
         let earliest = (0..rows.len()).min_by(|a, b| rows[*a].1.total_cmp(&rows[*b].1));
@@ -74,22 +76,27 @@ pub(super) fn fault_rows(model: &Model, view: &View, label_rows: usize, max_rows
         let (row, bar_end, label_end) = &mut rows[number];
         *bar_end = end.max(*bar_end);
         *label_end = bar_end.max(if label_width > end - x { end + label_width } else { end });
-        row.bars.extend(in_view(view).map(|span| fault_bar(fault, span)));
+        row.bars.extend(in_view(view).map(|span| fault_bar(model, fault, span)));
     }
     rows.into_iter().map(|(row, ..)| row).collect()
 }
 
-fn fault_bar(fault: &FaultItem, span: Span) -> Bar {
+fn fault_bar(model: &Model, fault: &FaultItem, span: Span) -> Bar {
     let (id, began) = (fault.fault, format_time(fault.at));
-    let noun = Some("fault bar");
+    let timing = plan_of(model).ok().and_then(|plan| Timing::of(plan, id, span.lasted));
+    let bar = |labels: [String; 2], description| Bar {
+        noun: Some("fault bar"),
+        fault: timing.map(|timing| (id, timing)),
+        ..Bar::new(span, Style::Fault, labels, description)
+    };
     if let Some(reason) = fault.without_effect {
         let labels = [format!("{id}: no effect"), "no effect".to_owned()];
-        return Bar { noun, ..Bar::new(span, Style::Fault, labels, format!("{id}: no effect at {began}: {reason}")) };
+        return bar(labels, format!("{id}: no effect at {began}: {reason}"));
     }
     let label = format!("{} {}", fault.kind, fault.target);
     let ended = fault.ended.map_or(", never healed".to_owned(), |(_, at)| format!(" to {}", format_time(at)));
     let description = format!("{id}: {label}, from {began}{ended}");
-    Bar { noun, ..Bar::new(span, Style::Fault, [label, fault.kind.to_string()], description) }
+    bar([label, fault.kind.to_string()], description)
 }
 
 /// A service's sent and received records, under its waits.

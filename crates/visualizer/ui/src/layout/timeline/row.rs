@@ -5,6 +5,7 @@ use trace::Name;
 
 use crate::layout::{OperationColumn, QueueLane, Span};
 use crate::model::{CaptionKind, Severity};
+use crate::run::timing::Timing;
 
 /// The height of a plain row, in points.
 pub const ROW_HEIGHT: f32 = 15.0;
@@ -56,6 +57,8 @@ pub struct Bar {
     pub description: String,
     /// The kind of bar, for those who cannot see its colour and row.
     pub noun: Option<&'static str>,
+    /// The id and the times of a fault that can be dragged.
+    pub fault: Option<(Name, Timing)>,
 }
 
 impl Bar {
@@ -73,7 +76,7 @@ impl Bar {
         if style.has_outer_label() {
             span.width = span.width.max(Bar::MIN_TROUBLE_WIDTH);
         }
-        Bar { span, style, labels: labels.into(), description, noun: None }
+        Bar { span, style, labels: labels.into(), description, noun: None, fault: None }
     }
 
     /// A glyph that is centred on `x` and stands for the event `index`.

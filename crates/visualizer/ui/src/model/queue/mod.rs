@@ -82,8 +82,8 @@ impl Queues {
     }
 
     /// Indexes a new event. `state` must already include it.
-    fn push(&mut self, index: usize, event: &Event, state: &ClusterState) {
-        self.waits.push(event, state);
+    fn push(&mut self, index: usize, event: &Event, state: &ClusterState, plan: Option<&Plan>) {
+        self.waits.push(event, state, plan);
         self.push_periods(index, event);
         if let Some((queue, _)) = queue_change(&event.kind) {
             self.entries.entry(queue).or_default().push(index, &event.kind);
@@ -175,7 +175,7 @@ impl Model {
         {
             self.tallies.push_latency(index, event.at.saturating_sub(self.at(sent)));
         }
-        self.queues.push(index, event, self.frames.state());
+        self.queues.push(index, event, self.frames.state(), self.plan.as_ref());
     }
 
     /// The queues over time.

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use plan::Plan;
 use state::{ClusterState, OUTAGE_THRESHOLD_NS, QueueState};
 use trace::{Event, EventKind, Name, Partition, Phase};
 
+use super::conditions::is_unavailable;
 use super::queue_of;
 use crate::model::{Awaited, Wait, service_of};
 
@@ -15,6 +17,8 @@ pub struct Waits {
     ends: BTreeMap<(Name, u64, Name, Awaited), u64>,
     /// By queue and service.
     readers: BTreeMap<Name, BTreeMap<Name, Reader>>,
+    /// Whether a publisher sends without confirms. Its messages wait in front of an unavailable queue unnoticed.
+    has_unconfirmed_publisher: bool,
 }
 
 /// One service's consumption of one queue.
@@ -46,7 +50,7 @@ impl Waits {
     }
 
     /// Updates the readers. `state` must already include `event`.
-    pub fn push(&mut self, event: &Event, state: &ClusterState) {
+    pub fn push(&mut self, event: &Event, state: &ClusterState, plan: Option<&Plan>) {
         let node = event.node;
         match event.kind {
             EventKind::SubscriptionStarted { queue, .. } | EventKind::SubscriptionEnded { queue, .. } => {
@@ -59,11 +63,12 @@ impl Waits {
                     reader.unprocessed.remove(&node);
                 }
             }
+            EventKind::MessageSentUnconfirmed { .. } => self.has_unconfirmed_publisher = true,
             EventKind::RaftApplied { .. } | EventKind::StoreWritten { .. } => return,
             EventKind::PhaseBegan { .. } | trace::queue_events!() => {}
             _ => return,
         }
-        self.update_readers(queue_of(&event.kind), state);
+        self.update_readers(queue_of(&event.kind), state, plan);
     }
 
     fn count(&mut self, queue: Name, node: Name, change: fn(u64) -> u64) {
@@ -74,10 +79,12 @@ impl Waits {
     }
 
     /// Starts and ends the waits for one queue, or for all.
-    fn update_readers(&mut self, only: Option<Name>, state: &ClusterState) {
+    fn update_readers(&mut self, only: Option<Name>, state: &ClusterState, plan: Option<&Plan>) {
         let is_running = !matches!(state.phase, Some((Phase::Verify, _)));
         for (queue, readers) in self.readers.iter_mut().filter(|(queue, _)| only.is_none_or(|only| only == **queue)) {
-            let is_due = is_running && state.queueing.queues.get(queue).is_some_and(has_due_messages);
+            let is_unreachable = || self.has_unconfirmed_publisher && is_unavailable(plan, state, *queue);
+            let is_due =
+                is_running && (state.queueing.queues.get(queue).is_some_and(has_due_messages) || is_unreachable());
             for (service, reader) in readers {
                 if is_due && reader.unprocessed.values().all(|count| *count == 0) {
                     reader.since.get_or_insert(state.at);

@@ -8,6 +8,7 @@ use state::Change;
 use trace::{Event, EventKind, FrameInfo, Protocol};
 
 use super::Model;
+use crate::typography::prose;
 
 /// Describes an event in one line.
 pub(crate) fn describe(model: &Model, event: &Event) -> String {
@@ -17,6 +18,9 @@ pub(crate) fn describe(model: &Model, event: &Event) -> String {
             if fault == begun =>
         {
             format!("the fault ends: {kind} {target}")
+        }
+        (EventKind::Violation { .. } | EventKind::StepReached { .. }, _) => {
+            prose(&describe_kind(model.system(), &event.kind))
         }
         (kind, _) => describe_kind(model.system(), kind),
     }

@@ -1,7 +1,7 @@
 //! Paints the editor's timeline, on which faults are dragged, and the menu that adds one.
 
 use egui::containers::menu::MenuButton;
-use egui::{Align2, CursorIcon, Rect, Sense, Stroke, Ui, WidgetInfo, accesskit::Role, pos2, vec2};
+use egui::{Align2, CursorIcon, Rect, Response, Sense, Stroke, Ui, WidgetInfo, accesskit::Role, pos2, vec2};
 use plan::{Duration, Plan};
 
 use crate::app::runs::fault_targets;
@@ -9,15 +9,15 @@ use crate::layout::forms::Form;
 use crate::layout::{Axis, View, ticks};
 use crate::panels::{Scene, small};
 use crate::run::draft::document::Edit;
+use crate::run::timing::{Handle, Timing};
 use crate::run::{Targets, fault_time, offered_faults};
 use crate::theme::{Tokens, thin};
+use crate::typography::prose;
 
 const ROW_HEIGHT: f32 = 20.0;
 const RULER_HEIGHT: f32 = 15.0;
 /// The least width of a bar, and the width of the handle at its end.
 const HANDLE_WIDTH: f32 = 8.0;
-/// A dragged time is a multiple of this, in ns.
-const STEP: u64 = 500_000_000;
 /// The time after the warm-up of a fault that is added while the open run shows no possible moment.
 const FIRST_TIME: Duration = Duration::from_secs(5);
 
@@ -27,7 +27,7 @@ pub(super) fn add_menu(plan: &Plan, scene: Option<&Scene>, ui: &mut Ui) -> Optio
     let (button, _) = MenuButton::new("Add a fault \u{25be}").ui(ui, |ui| {
         egui::ScrollArea::vertical().max_height(420.0).show(ui, |ui| {
             for form in offered_faults(plan).into_iter().map(|kind| kind.form()) {
-                if ui.button(form.name).on_hover_text(form.meaning.replace('`', "")).clicked() {
+                if ui.button(form.name).on_hover_text(prose(form.meaning)).clicked() {
                     chosen = Some(form);
                 }
             }
@@ -55,12 +55,11 @@ pub(super) fn timeline(
         return;
     }
     let (_, area) = ui.allocate_space(vec2(ui.available_width(), RULER_HEIGHT + ROW_HEIGHT * timed.len() as f32));
-    let (warmup, chaos) = (plan.phases.chaos_starts().nanos(), plan.phases.chaos.nanos().max(STEP));
+    let (warmup, chaos) = (plan.phases.chaos_starts().nanos(), plan.phases.chaos.nanos().max(1));
     // The ruler has the times of the run, as all other panels do.
     let view = View { axis: Axis::Time, from: warmup as f64, to: warmup as f64 + chaos as f64, width: area.width() };
     let x_of = |after: u64| area.left() + view.x(warmup as f64 + after.min(chaos) as f64);
-    let time_at =
-        |x: f32| ((view.value_at(x - area.left()) - warmup as f64).max(0.0) / STEP as f64).round() as u64 * STEP;
+    let nanos_per_point = chaos as f64 / f64::from(area.width());
     let painter = ui.painter_at(area);
     painter.rect_filled(area.with_min_y(area.top() + RULER_HEIGHT), 2.0, tokens.ground);
     for tick in ticks(&View { width: view.width * 2.0, ..view }) {
@@ -85,34 +84,39 @@ pub(super) fn timeline(
         let title = painter.layout_no_wrap(form.title.clone(), small(), tokens.text);
         let title_left = (bar.left() + 5.0).min(area.right() - title.size().x - HANDLE_WIDTH);
         painter.galley(pos2(title_left, bar.center().y - title.size().y / 2.0), title, tokens.text);
-        let mut set = |key: &str, nanos: u64| {
-            edits.push(Edit::Set(form.path.key(key), Duration::from_nanos(nanos).to_string().into()))
+        let length_key = length.map(|(key, _)| key);
+        let timing = Timing { start, length: end.saturating_sub(start), length_key, chaos };
+        let mut follow = |handle: Handle, rect: Rect| {
+            let (label, cursor) = match handle {
+                Handle::Bar => (format!("Move {}", form.title), CursorIcon::Grab),
+                Handle::End => (format!("End of {}", form.title), CursorIcon::ResizeHorizontal),
+            };
+            let response = ui.interact(rect, ui.scope_id().with((row, handle)), Sense::drag()).on_hover_cursor(cursor);
+            response.widget_info(|| WidgetInfo::labeled(Role::Slider, true, &label));
+            let Some((first, distance)) = dragged_from(ui, &response, timing) else { return };
+            let dragged = first.dragged(handle, f64::from(distance) * nanos_per_point);
+            // A fault without a duration gets shorter as it moves, which must not give it one.
+            let new = if handle == Handle::Bar { Timing { start: dragged.start, ..timing } } else { dragged };
+            let change = timing.change_to(new);
+            edits.extend(change.map(|it| Edit::Set(form.path.key(it.key), it.value.to_string().into())));
         };
-        let moved = drag(ui, bar, x_of(start), (row, "start"), &format!("Move {}", form.title), CursorIcon::Grab);
-        if let Some(time) = moved.map(|x| time_at(x).min(chaos - STEP)).filter(|time| *time != start) {
-            set("at", time);
-        }
-        let Some((key, _)) = length else { continue };
-        let handle = bar.with_min_x(bar.right() - HANDLE_WIDTH);
-        painter.vline(handle.center().x, handle.y_range().shrink(4.0), Stroke::new(1.5, tokens.fault));
-        let moved =
-            drag(ui, handle, x_of(end), (row, "end"), &format!("End of {}", form.title), CursorIcon::ResizeHorizontal);
-        if let Some(time) = moved.map(|x| time_at(x).min(chaos).max(start + STEP)).filter(|time| *time != end) {
-            set(key, time - start);
+        follow(Handle::Bar, bar);
+        if length_key.is_some() {
+            let handle = bar.with_min_x(bar.right() - HANDLE_WIDTH);
+            painter.vline(handle.center().x, handle.y_range().shrink(4.0), Stroke::new(1.5, tokens.fault));
+            follow(Handle::End, handle);
         }
     }
     let now = scene.and_then(|scene| scene.view.now(scene.model).checked_sub(warmup)).filter(|now| *now <= chaos);
     now.into_iter().for_each(|now| _ = painter.vline(x_of(now), area.y_range(), Stroke::new(1.0, tokens.cursor)));
 }
 
-/// Makes `rect` draggable. While it is dragged, returns the x to which its edge at `x` has been moved.
-fn drag(ui: &Ui, rect: Rect, x: f32, salt: (usize, &str), label: &str, cursor: CursorIcon) -> Option<f32> {
-    let response = ui.interact(rect, ui.scope_id().with(salt), Sense::drag()).on_hover_cursor(cursor);
-    response.widget_info(|| WidgetInfo::labeled(Role::Slider, true, label));
+/// During a drag, returns the timing with which it began and its distance in points. The draft follows each frame.
+fn dragged_from(ui: &Ui, response: &Response, timing: Timing) -> Option<(Timing, f32)> {
     if response.drag_started() {
-        ui.data_mut(|data| data.insert_temp(response.id, x));
+        ui.data_mut(|data| data.insert_temp(response.id, timing));
     }
     let distance = response.total_drag_delta()?.x;
-    let start: f32 = ui.data(|data| data.get_temp(response.id))?;
-    (distance != 0.0).then_some(start + distance)
+    let first: Timing = ui.data(|data| data.get_temp(response.id))?;
+    (distance != 0.0).then_some((first, distance))
 }

@@ -7,6 +7,7 @@ use toml_edit::Value;
 
 use crate::layout::forms::{Addition, FAULT, Field, Form, plain_text};
 use crate::run::draft::document::Edit;
+use crate::typography::prose;
 
 const NAME_WIDTH: f32 = 178.0;
 const ROW_HEIGHT: f32 = 20.0;
@@ -47,7 +48,7 @@ fn show_field(form: &Form, field: &Field, ui: &mut Ui, edits: &mut Vec<Edit>) {
         ui.allocate_ui_with_layout(vec2(name_width, ROW_HEIGHT), Layout::left_to_right(Align::Center), |ui| {
             ui.set_width(name_width);
             let name = egui::Label::new(RichText::new(&field.name).weak()).truncate().show_tooltip_when_elided(false);
-            ui.add(name).on_hover_text(format!("{}\n{}", field.name, field.help.replace('`', "")));
+            ui.add(name).on_hover_text(format!("{}\n{}", field.name, prose(&field.help)));
         });
         ui.with_layout(Layout::right_to_left(Align::Center), |ui| {
             let remove = ui.add_visible(!field.is_required, egui::Button::new("\u{d7}").frame_when_inactive(false));
@@ -128,7 +129,7 @@ pub(super) fn add_menu(label: &str, ui: &mut Ui, edits: &mut Vec<Edit>, list: im
                 additions.into_iter().filter(|it| it.name.to_lowercase().contains(&wanted))
             {
                 let button = labelled(ui.button(name), Role::Button, &format!("add {name}"));
-                if button.on_hover_text(help.replace('`', "")).clicked() {
+                if button.on_hover_text(prose(help)).clicked() {
                     edits.push(edit);
                     filter.clear();
                     ui.close();

@@ -14,7 +14,7 @@ use crate::app::editor::Editor;
 use crate::app::fonts;
 use crate::layout::forms::{FAULT, table_additions};
 use crate::theme::Tokens;
-use crate::typography::{Bold, size};
+use crate::typography::{Bold, prose, size};
 
 /// The width of the panel, in points.
 const WIDTH: f32 = 370.0;
@@ -96,7 +96,7 @@ fn show_buttons(editor: &Editor, has_run: bool, tokens: &Tokens, ui: &mut Ui, co
         Ok(plan) => show_programs(plan, ui),
         Err(problems) => {
             for problem in problems.iter().take(MAX_PROBLEMS) {
-                let text = format!("\u{26a0} {}", problem.replace('`', ""));
+                let text = format!("\u{26a0} {}", prose(problem));
                 ui.colored_label(tokens.violation_text, fonts::readable(ui.ctx(), &text).0);
             }
         }

@@ -11,7 +11,7 @@ use crate::panels::toolbar::primary_button;
 use crate::run::FinishedTest;
 use crate::run::draft::save::FileChange;
 use crate::theme::Tokens;
-use crate::typography::Bold;
+use crate::typography::{Bold, prose};
 
 pub(super) fn ui(editor: &mut Editor, tokens: &Tokens, context: &egui::Context, commands: &mut Vec<Command>) {
     let Some(SaveDialog { file, stage }) = &editor.save else { return };
@@ -90,7 +90,7 @@ fn show_result(file: &str, test: Result<&FinishedTest, &String>, tokens: &Tokens
         }
         Ok(test) => {
             ui.label(format!("{file} is saved. The test does not pass, so no snapshot was stored:"));
-            ui.colored_label(tokens.violation_text, fonts::readable(ui.ctx(), &test.reason).0);
+            ui.colored_label(tokens.violation_text, fonts::readable(ui.ctx(), &prose(&test.reason)).0);
         }
         Err(problem) => {
             ui.label(format!("{file} is saved, but its test could not run:"));

@@ -26,6 +26,8 @@ pub(super) fn ui(scene: &Scene, part: Part, text: &str, ui: &mut Ui) {
     let zoom_for_height = (room.y - HEADING_HEIGHT - TEXT_HEIGHT) / (MAX_ROWS * LINE_HEIGHT);
     let zoom = (room.x / ROW_WIDTH).min(zoom_for_height).clamp(1.0, MAX_ZOOM);
     let size = vec2(ROW_WIDTH * zoom, HEADING_HEIGHT + MAX_ROWS * LINE_HEIGHT * zoom + TEXT_HEIGHT).min(room);
+    // Stacked rows are higher, and need the whole window.
+    let size = if is_stacked { room } else { size };
     egui::ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
         let corner = pos2(ui.max_rect().center().x - size.x / 2.0, ui.max_rect().top() + (room.y - size.y) / 2.0);
         let area = Rect::from_min_size(corner, size.max(egui::Vec2::ZERO));
@@ -36,8 +38,8 @@ pub(super) fn ui(scene: &Scene, part: Part, text: &str, ui: &mut Ui) {
 
 fn show(scene: &Scene, (part, style): (Part, RowStyle), text: &str, ui: &mut Ui) {
     let (at, contents, area) = (scene.instant(), &scene.model.layouts().contents, ui.max_rect());
-    let row_height = LINE_HEIGHT * if style.is_stacked { 1.8 } else { style.zoom };
-    let mut framed = Rect::NOTHING;
+    let row_height = LINE_HEIGHT * if style.is_stacked { 1.9 } else { style.zoom };
+    let mut frames: Vec<Rect> = Vec::new();
     ui.spacing_mut().item_spacing.y = 0.0;
     for (index, line) in (contents.lines)(at).into_iter().enumerate() {
         match line {
@@ -50,7 +52,7 @@ fn show(scene: &Scene, (part, style): (Part, RowStyle), text: &str, ui: &mut Ui)
                 let ui = ui.new_child(UiBuilder::new().max_rect(rect).id_salt(index));
                 let row = (contents.row)(at, channel, reader, style.room(rect.width()));
                 let columns = row::paint(scene, &row, style, &ui, &mut Vec::new());
-                framed |= match part {
+                frames.push(match part {
                     Part::Topic => columns.cells,
                     Part::Records => columns.name | columns.cells,
                     Part::Progress => columns.cells | columns.reader,
@@ -59,15 +61,22 @@ fn show(scene: &Scene, (part, style): (Part, RowStyle), text: &str, ui: &mut Ui)
                         columns.name | columns.cells
                     }
                     Part::Leaders => columns.name,
-                };
+                });
             }
         }
     }
-    if framed.is_positive() {
-        let framed = framed.expand(6.0);
-        ui.painter().rect_stroke(framed, 10.0, Stroke::new(2.5, scene.tokens.link), StrokeKind::Middle);
-        show_text(scene, text, framed, area.expand(6.0), ui);
+    let Some(whole) = frames.iter().copied().reduce(Rect::union) else { return };
+    let frame = |rect: Rect| {
+        ui.painter().rect_stroke(rect, 10.0, Stroke::new(2.5, scene.tokens.link), StrokeKind::Middle);
+    };
+    if style.is_stacked {
+        // One frame around the same part of all rows would cross the other parts between them.
+        frames.into_iter().for_each(|rect| frame(rect.expand2(vec2(3.0, 0.0))));
+    } else {
+        frame(whole.expand(6.0));
     }
+    let above_text = whole.with_max_y((whole.bottom() + 6.0).max(ui.cursor().top()));
+    show_text(scene, text, above_text, area.expand(6.0), ui);
 }
 
 fn show_heading(scene: &Scene, heading: Heading, part: Part, ui: &mut Ui) {

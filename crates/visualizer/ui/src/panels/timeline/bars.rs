@@ -10,6 +10,7 @@ use crate::layout::timeline::row::{Bar, Row, Style};
 use crate::model::CaptionKind;
 use crate::panels::{body, hatch, mark, quad, severity_colour, severity_glyph};
 use crate::theme::{Tokens, thin};
+use crate::typography::prose;
 
 /// Paints the bars of `row` between `top` and `top + height`.
 pub fn paint_bars(frame: &Frame, row: &Row, top: f32, height: f32, commands: &mut Vec<Command>) {
@@ -35,13 +36,19 @@ pub fn paint_bars(frame: &Frame, row: &Row, top: f32, height: f32, commands: &mu
             frame.painter.rect_stroke(rect, 0.0, Stroke::new(1.5, frame.tokens.waiting), StrokeKind::Middle);
         }
         let salt = ("bar", &row.name, (top - frame.area.top()) as i32, position);
-        let response = match frame.has_clickable_bars || glyph.is_some() {
-            true => mark(frame.ui, rect, salt, &bar.accessible_name()),
-            false => frame.describe(rect, salt, &bar.accessible_name()),
+        let draggable = super::drag::interact(frame, bar, rect, frame.ui.scope_id().with(salt), commands);
+        let is_draggable = draggable.is_some();
+        let response = match draggable {
+            Some(response) => response,
+            None if frame.has_clickable_bars || glyph.is_some() => mark(frame.ui, rect, salt, &bar.accessible_name()),
+            None => frame.describe(rect, salt, &bar.accessible_name()),
         };
         let response = response.on_hover_ui_at_pointer(|ui| {
             ui.set_max_width(ui.spacing().tooltip_width);
-            ui.label(crate::app::fonts::readable(ui.ctx(), &bar.description).0.as_ref());
+            ui.label(crate::app::fonts::readable(ui.ctx(), &prose(&bar.description)).0.as_ref());
+            if is_draggable {
+                ui.weak("Drag the bar to repeat the run with the fault at another time.");
+            }
         });
         commands.extend(response.clicked().then_some(Command::Event(bar.span.index)));
     }

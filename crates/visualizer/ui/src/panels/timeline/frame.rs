@@ -4,7 +4,8 @@ use egui::epaint::Mesh;
 use egui::text::{LayoutJob, TextWrapping};
 use egui::{Color32, FontId, Pos2, Rect, Response, Sense, Ui, WidgetInfo, accesskit::Role};
 
-use crate::panels::{mark, quad};
+use crate::layout::Axis;
+use crate::panels::{Scene, mark, quad};
 use crate::theme::Tokens;
 
 pub use crate::layout::timeline::row::ROW_HEIGHT as LANE_HEIGHT;
@@ -28,6 +29,17 @@ pub struct Frame<'a> {
     pub font: FontId,
     /// Whether a click on a bar goes to the bar's start. Otherwise it moves the cursor to the pointer.
     pub has_clickable_bars: bool,
+    /// The scale at which faults are dragged. `None` where they cannot be.
+    pub nanos_per_point: Option<f64>,
+}
+
+/// The value of [`Frame::nanos_per_point`]. A drag with Shift selects time, and a browser cannot repeat a run.
+pub fn drag_scale(scene: &Scene, ui: &Ui, area: Rect) -> Option<f64> {
+    let view = scene.view.timeline;
+    if !scene.view.is_on_desktop || view.axis != Axis::Time || ui.input(|input| input.modifiers.shift) {
+        return None;
+    }
+    Some((view.to - view.from) / f64::from(area.width()))
 }
 
 /// The part of `rect` right of a name column in which `names` fit, unless they need more than a third of it.

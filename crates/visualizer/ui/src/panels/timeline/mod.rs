@@ -2,6 +2,7 @@
 
 mod axis;
 mod bars;
+mod drag;
 pub(super) mod frame;
 mod likelihood;
 mod memory;
@@ -15,7 +16,7 @@ use egui::{Align2, Id, Pos2, Rect, Sense, Ui, Vec2};
 use figures::text::counted;
 
 use self::axis::{RULER_HEIGHT, handle_input, paint_background, paint_foreground};
-use self::frame::{Frame, LANE_HEIGHT, MIN_GUTTER_WIDTH, RIGHT_MARGIN, lane_area};
+use self::frame::{Frame, LANE_HEIGHT, MIN_GUTTER_WIDTH, RIGHT_MARGIN, drag_scale, lane_area};
 use self::memory::Pair;
 use self::row::paint_row;
 use crate::app::command::Command;
@@ -81,7 +82,8 @@ fn show_hidden_nodes(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
 }
 
 fn new_frame<'a>(scene: &Scene, ui: &'a Ui, painter: &'a egui::Painter, area: Rect, left: f32) -> Frame<'a> {
-    Frame { ui, painter, tokens: scene.tokens, area, left, font: small(), has_clickable_bars: true }
+    let nanos_per_point = drag_scale(scene, ui, area);
+    Frame { ui, painter, tokens: scene.tokens, area, left, font: small(), has_clickable_bars: true, nanos_per_point }
 }
 
 /// Shows a scroll area whose content `paint` draws into a rectangle, returning its bottom. Paired timelines scroll

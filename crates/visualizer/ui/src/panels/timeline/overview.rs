@@ -5,7 +5,7 @@ use std::mem::discriminant;
 use egui::{Sense, Ui};
 
 use super::axis::{RULER_HEIGHT, handle_input, paint_background, paint_foreground};
-use super::frame::{Frame, lane_area};
+use super::frame::{Frame, drag_scale, lane_area};
 use super::memory::Pair;
 use super::row::paint_row;
 use crate::app::command::Command;
@@ -80,6 +80,7 @@ fn paint(
         left: rect.left(),
         font: if height >= LARGE_FONT_HEIGHT { body() } else { small() },
         has_clickable_bars: false,
+        nanos_per_point: drag_scale(scene, ui, area),
     };
     paint_background(&frame, &view, &rows, commands);
     for (position, slot) in slots.iter().enumerate() {

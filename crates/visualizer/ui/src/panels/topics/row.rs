@@ -64,6 +64,8 @@ pub(crate) fn paint(scene: &Scene, row: &Row, style: RowStyle, ui: &Ui, commands
     let (tokens, painter, zoom) = (scene.tokens, ui.painter(), style.zoom);
     let rect = ui.max_rect().shrink2(vec2(0.0, 4.0 * zoom));
     let (upper, lower) = if style.is_stacked { rect.split_top_bottom_at_fraction(0.5) } else { (rect, rect) };
+    // A lesson's frame fits between both halves.
+    let lower = if style.is_stacked { lower.with_min_y(lower.top() + 4.0) } else { lower };
     let name = upper.with_max_x(rect.left() + (NAME_WIDTH - 6.0) * zoom);
     let reader = upper.with_min_x(rect.right() - READER_WIDTH * zoom);
     let between = rect.with_min_x(rect.left() + NAME_WIDTH * zoom).with_max_x(reader.left() - 8.0 * zoom);

@@ -99,6 +99,18 @@ pub(crate) fn sections(document: &DocumentMut) -> Vec<Section<'_>> {
     sections
 }
 
+/// The place of the fault with this id. Without the key `id`, the second crash is `crash-2`.
+pub(crate) fn path_of_fault(document: &DocumentMut, id: &str) -> Option<KeyPath> {
+    let faults = Vec::from_iter(sections(document).into_iter().filter(|section| section.name == "fault"));
+    if let Some(named) = faults.iter().find(|fault| fault.text("id") == Some(id)) {
+        return Some(named.path.clone());
+    }
+    let (kind, number) = id.rsplit_once('-')?;
+    let index = number.parse::<usize>().ok()?.checked_sub(1)?;
+    let fault = faults.iter().filter(|fault| fault.text("kind") == Some(kind)).nth(index)?;
+    if fault.text("id").is_some() { None } else { Some(fault.path.clone()) }
+}
+
 fn item_at<'a>(document: &'a mut DocumentMut, parts: &[Part]) -> Option<&'a mut Item> {
     parts.iter().try_fold(document.as_item_mut(), |item, part| match part {
         Part::Key(key) => item.as_table_like_mut()?.get_mut(key),

@@ -13,6 +13,7 @@ use toml_edit::{DocumentMut, InlineTable};
 use self::document::{Edit, KeyPath, sections};
 use super::Job;
 use super::fork::{is_added_by_fork, job_for};
+use super::timing::TimeChange;
 use crate::system::Support;
 
 /// The seed of `odradek test`, unless the file has another.
@@ -158,6 +159,17 @@ impl Draft {
         self.edit(Edit::Append("fault".to_owned(), table));
     }
 
+    /// Changes a time of a fault. If the seed drew that fault, the draft becomes the plan's own text, which lists it.
+    pub fn move_fault(&mut self, id: &str, change: TimeChange) -> Result<(), String> {
+        if document::path_of_fault(&self.document, id).is_none() && self.plan.faults.iter().any(|it| it.id == id) {
+            *self = Draft::of_plan(self.plan().map_err(|problems| problems.join("\n"))?, [])?;
+        }
+        let path = document::path_of_fault(&self.document, id);
+        let path = path.ok_or_else(|| format!("The editor's scenario has no fault {id}. Add a fault there."))?;
+        self.edit(Edit::Set(path.key(change.key), change.value.to_string().into()));
+        Ok(())
+    }
+
     /// The job that runs the scenario, unless that has errors.
     pub fn job(&self) -> Option<Job> {
         let plan = self.plan().ok()?;
@@ -208,6 +220,26 @@ mod tests {
         forked.add_fault(plan::Duration::from_secs(3), "id = \"fork-1\"\nkind = \"crash\"\nnode = \"broker-1\"\n");
         let draft = Draft::of_plan(forked.plan().unwrap(), [Draft::new(System::RabbitMq), base]).unwrap();
         assert!(draft.document.to_string().contains("[[fault]]\nid = \"fork-1\"\nat = \"3s\""), "{}", draft.document);
+    }
+
+    #[test]
+    fn moving_a_written_or_a_drawn_fault_changes_only_that_fault() {
+        let written = Draft::new(System::Kafka).document.to_string();
+        let mut draft = Draft::parse(&format!("{written}\n[chaos]\ngap = \"exp(2s)\"\n"), TEST_SEED).unwrap();
+        for (seconds, node) in [(9, "broker-1"), (3, "broker-2")] {
+            draft.add_fault(plan::Duration::from_secs(seconds), &format!("kind = \"crash\"\nnode = \"{node}\"\n"));
+        }
+        let change = TimeChange { key: "at", value: plan::Duration::from_secs(7) };
+        let drawn = draft.plan.faults.iter().find(|it| it.id.starts_with("chaos")).unwrap().id.clone();
+        for (id, keeps_chaos) in [("crash-2", true), (&drawn, false)] {
+            let mut expected = draft.plan.faults.clone();
+            expected.iter_mut().find(|it| it.id == id).unwrap().trigger = plan::Trigger::At(change.value);
+            draft.move_fault(id, change).unwrap();
+            let faults = &draft.plan().unwrap().faults;
+            assert!(faults.len() == expected.len() && faults.iter().all(|it| expected.contains(it)), "{id}");
+            assert_eq!(draft.document.contains_key("chaos"), keeps_chaos);
+        }
+        assert!(draft.move_fault("pause-9", change).unwrap_err().contains("no fault pause-9"));
     }
 
     #[test]

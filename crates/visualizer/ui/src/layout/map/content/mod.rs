@@ -1,7 +1,6 @@
 //! Collects the nodes, chips and flows that the map shows at one instant.
 
 mod chips;
-mod faults;
 mod flows;
 pub(in crate::layout) mod kafka;
 mod nodes;
@@ -18,8 +17,8 @@ use trace::Name;
 
 use crate::layout::MemberState;
 use crate::model::Model;
+use crate::model::faults::{Effect, Faults};
 use chips::ChipPlan;
-use faults::{Effect, Faults};
 use nodes::{Roster, describe_node};
 pub(crate) use parts::{PartKind, Parts, parts};
 pub use types::*;
@@ -51,7 +50,7 @@ pub fn map_content(model: &Model, state: &ClusterState, query: &MapQuery) -> Map
     let parts = parts(model, query);
     let roster = Roster::of(model, &parts);
     let names = roster.all();
-    let faults = Faults::of(model, state, &names);
+    let faults = Faults::of(model.plan(), state, &names);
     let node = |name: &Name| (*name, describe_node(model, state, query.time, &faults, *name));
     let nodes = names.iter().map(node).collect();
     let context = Context { model, state, query, faults, parts, nodes };
@@ -69,7 +68,7 @@ pub fn map_content(model: &Model, state: &ClusterState, query: &MapQuery) -> Map
         brokers: roster.brokers.iter().map(broker).collect(),
         consumers: roster.consumers.iter().map(client).collect(),
         flows,
-        cuts: context.faults.cuts(),
+        cuts: cuts(&context.faults),
         moves: moves(model, query.event),
     }
 }
@@ -99,4 +98,17 @@ fn moves(model: &Model, index: usize) -> Vec<LeaderMove> {
 /// Formats a count with its noun, such as `1 queue` or `1,200 queues`.
 fn counted(count: usize, noun: &str) -> String {
     figures::text::counted(count as u64, noun)
+}
+
+/// One cut for each pair of nodes, in the direction of the worse effect.
+fn cuts(faults: &Faults) -> Vec<Cut> {
+    let mut cuts = Vec::new();
+    for (&(from, to), effect) in &faults.links {
+        let reverse = faults.links.get(&(to, from));
+        if (Some(effect), to) > (reverse, from) {
+            let text = effect.label(reverse != Some(effect));
+            cuts.push(Cut { nodes: (from, to), text, is_blocked: *effect == Effect::Blocked });
+        }
+    }
+    cuts
 }

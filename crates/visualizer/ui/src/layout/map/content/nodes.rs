@@ -4,8 +4,8 @@ use plan::FaultType;
 use state::{ClusterState, NodeState};
 use trace::{Name, NodeName, Phase, StopReason, broker_id};
 
-use super::faults::ActiveFault;
 use super::{Effect, Faults, Node, PartKind, Parts, Status, counted};
+use crate::model::faults::ActiveFault;
 use crate::model::wording::node::has_ended;
 use crate::model::{Model, NodeRole, ProgramRole, service_of};
 

@@ -6,9 +6,6 @@ use plan::{FaultKind, FaultType, Plan};
 use state::ClusterState;
 use trace::{Arrow, FaultTarget, Name};
 
-use super::Cut;
-use crate::model::Model;
-
 /// The effect of a fault on the frames from one node to another. Later variants outweigh earlier ones.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Effect {
@@ -32,7 +29,7 @@ impl Effect {
         }
     }
 
-    fn label(self, is_one_way: bool) -> &'static str {
+    pub(crate) fn label(self, is_one_way: bool) -> &'static str {
         match self {
             Effect::Held => "delayed",
             Effect::Slow => "slow",
@@ -66,7 +63,7 @@ pub(crate) struct Faults {
 
 impl Faults {
     /// Resolves the active faults to `nodes`, and leaves out any other node.
-    pub(crate) fn of(model: &Model, state: &ClusterState, nodes: &[Name]) -> Faults {
+    pub(crate) fn of(plan: Option<&Plan>, state: &ClusterState, nodes: &[Name]) -> Faults {
         let mut faults = Faults::default();
         for (id, fault) in state.faults.iter().filter(|(_, fault)| fault.ended.is_none()) {
             let select = |is_listed: &dyn Fn(Name) -> bool| -> Vec<Name> {
@@ -81,7 +78,7 @@ impl Faults {
             let effect = fault.fault_type.and_then(Effect::of);
             if let Some(effect) = effect {
                 if arrow.is_none() {
-                    let spared = spared_nodes(model.plan(), *id);
+                    let spared = spared_nodes(plan, *id);
                     let is_peer = |it: &Name| !targets.contains(it) && !spared.iter().any(|name| name == it.as_str());
                     peers = nodes.iter().copied().filter(is_peer).collect();
                 }
@@ -111,22 +108,8 @@ impl Faults {
     }
 
     /// Whether nothing passes between two nodes in at least one direction.
-    pub(super) fn is_cut(&self, a: Name, b: Name) -> bool {
+    pub(crate) fn is_cut(&self, a: Name, b: Name) -> bool {
         [(a, b), (b, a)].iter().any(|link| self.links.get(link) == Some(&Effect::Blocked))
-    }
-
-    /// One cut for each pair of nodes, in the direction of the worse effect.
-    pub(super) fn cuts(&self) -> Vec<Cut> {
-        let cuts = self.links.iter().filter_map(|(&(from, to), effect)| {
-            let reverse = self.links.get(&(to, from));
-            let text = effect.label(reverse != Some(effect));
-            ((Some(effect), to) > (reverse, from)).then_some(Cut {
-                nodes: (from, to),
-                text,
-                is_blocked: *effect == Effect::Blocked,
-            })
-        });
-        cuts.collect()
     }
 }
 
