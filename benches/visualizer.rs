@@ -3,7 +3,8 @@
 //! `ODRADEK_BENCH_EVENTS` sets the number of events (default: one million), as in `ODRADEK_BENCH_EVENTS=10000000 cargo
 //! bench -p odradek-benches --bench visualizer`. `ODRADEK_BENCH_FRAMES=1` measures only frames, and
 //! `ODRADEK_BENCH_TRACE=FILE` measures frames on that trace. The cost of loading and of frames is also printed as CPU
-//! time, which other programs on the machine do not affect.
+//! time, which other programs on the machine do not affect. With `ODRADEK_BENCH_MAX_MS`, the benchmark fails if the frames
+//! of playback take more CPU time than that on average in any layout, and it skips the dragging of the cursor.
 
 // The benchmark reads trace files and measures wall time.
 #![allow(clippy::disallowed_methods, clippy::disallowed_types)]
@@ -132,15 +133,20 @@ fn main() {
 }
 
 /// Measures the layout and tessellation of whole frames while the cursor is dragged along the timeline, at several zoom
-/// levels, and of Watch during playback.
+/// levels, and during playback from the last fault on.
 fn frames(model: Model) {
     let count = model.len();
+    let last_fault = model.outline().faults.last().map_or(count / 4, |fault| fault.index);
     let mut app = App::new(Settings::default(), Start::default());
     app.show(model, None);
+    let limit = std::env::var("ODRADEK_BENCH_MAX_MS").ok();
+    let limit: Option<f64> = limit.map(|text| text.parse().expect("ODRADEK_BENCH_MAX_MS must be a number"));
+    let zooms =
+        [("whole run", 1.0, 0.05), ("a tenth", 0.1, 1.0), ("a thousandth", 1e-3, 3.0), ("1,000 events", 0.0, 26.0)];
+    let zooms = if limit.is_some() { &[][..] } else { &zooms };
+    let mut slowest: f64 = 0.0;
     for preset in [Preset::Watch, Preset::Health, Preset::Topics, Preset::Triage, Preset::Events, Preset::Log] {
-        for (zoom, factor, cell) in
-            [("whole run", 1.0, 0.05), ("a tenth", 0.1, 1.0), ("a thousandth", 1e-3, 3.0), ("1,000 events", 0.0, 26.0)]
-        {
+        for &(zoom, factor, cell) in zooms {
             let factor = if factor == 0.0 { 1_000.0 / count as f64 } else { factor };
             app.run(Command::Layout(preset));
             app.run(Command::Scrub(count / 2));
@@ -153,18 +159,21 @@ fn frames(model: Model) {
                 app.run(Command::Scrub(count / 2 - shown / 2 + shown * frame / FRAMES));
             });
         }
+        for command in [Command::Layout(preset), Command::Fit, Command::Scrub(last_fault), Command::Play] {
+            app.run(command);
+        }
+        slowest = slowest.max(measure_frames(&mut app, &format!("{}, playing", preset.name()), |_, _| {}));
     }
-    for command in [Command::Layout(Preset::Watch), Command::Fit, Command::Scrub(count / 4), Command::Play] {
-        app.run(command);
+    if let Some(limit) = limit {
+        assert!(slowest <= limit, "a frame takes {slowest:.1} ms of CPU, and the limit is {limit} ms");
     }
-    measure_frames(&mut app, "Watch, playing", |_, _| {});
 }
 
 /// The number of frames in one measurement.
 const FRAMES: usize = 400;
 
-/// Prints the cost of a frame. `prepare` is called before each, with the frame's number.
-fn measure_frames(app: &mut App, name: &str, prepare: impl Fn(&mut App, usize)) {
+/// Prints the cost of a frame, and returns its mean CPU time in ms. `prepare` is called before each, with the frame's number.
+fn measure_frames(app: &mut App, name: &str, prepare: impl Fn(&mut App, usize)) -> f64 {
     let context = egui::Context::default();
     visualizer_ui::app::fonts::install_builtin(&context);
     let mut draw = |frame: usize| {
@@ -189,6 +198,7 @@ fn measure_frames(app: &mut App, name: &str, prepare: impl Fn(&mut App, usize)) 
     walls.sort_by(f64::total_cmp);
     let (median, slow) = (walls[FRAMES / 2], walls[FRAMES * 95 / 100]);
     println!("frame, {name}: {used:.1} ms of CPU, wall {median:.1} ms, 95 of 100 under {slow:.1} ms");
+    used
 }
 
 fn seek(criterion: &mut Criterion, model: &Model) {

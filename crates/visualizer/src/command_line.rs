@@ -73,6 +73,9 @@ enum Command {
         /// Pixels per point.
         #[arg(long, default_value_t = 1.0, value_parser = parse_scale)]
         scale: f32,
+        /// Also draw the editor of the run's faults and settings.
+        #[arg(long)]
+        editor: bool,
     },
 }
 
@@ -138,14 +141,14 @@ const INTERNAL_ERROR: u8 = 3;
 pub fn main() -> ExitCode {
     let cli = Cli::parse();
     let result = match cli.command {
-        Some(Command::Render { view, out, from, to, seconds, theme, size, scale }) => {
+        Some(Command::Render { view, out, from, to, seconds, theme, size, scale, editor }) => {
             let theme = match theme {
                 ThemeName::Dark => Theme::Dark,
                 ThemeName::Light => Theme::Light,
             };
             let settings = Settings { theme, ..Settings::default() };
             let screen = Screen::new(size.0, size.1, scale);
-            render(view, from.zip(to), seconds, &out, settings, screen)
+            render(view, from.zip(to), seconds, &out, settings, screen, editor)
         }
         None => open(cli.view, cli.run),
     };
@@ -178,6 +181,7 @@ fn render(
     out: &std::path::Path,
     settings: Settings,
     mut screen: Screen,
+    has_editor: bool,
 ) -> Result<(), (u8, String)> {
     let is_gif = out.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("gif"));
     check_replaceable(out, is_gif)?;
@@ -206,6 +210,9 @@ fn render(
     view.trace.iter().for_each(|path| app.set_trace_path(&visualizer_ui::app::trace_in(path)));
     if let Some(second) = second {
         app.show_beside(second, view.beside.as_deref().map(visualizer_ui::app::trace_in));
+    }
+    if has_editor {
+        app.run(AppCommand::Edit);
     }
     match range {
         Some((from, to)) if is_gif => {

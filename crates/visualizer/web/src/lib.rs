@@ -83,6 +83,7 @@ impl Viewer {
             "seconds": view.map(|view| view.clock / 1e9),
             "playing": view.map(|view| view.playing),
             "layout": view.map(|view| view.preset.name()),
+            "panels": view.map(|view| view.places.len()),
             "violation": view.and_then(|view| view.focus.violation),
             "language": view.map(|view| &view.language),
             "lesson": state.app.lesson().map(|index| index + 1),

@@ -5,7 +5,7 @@ use trace::Name;
 use crate::app::command::{Command, Stride};
 use crate::app::focus::Focus;
 use crate::app::layouts::Preset;
-use crate::app::pace::Pace;
+use crate::app::pace::{Pace, REFRESH_SECONDS, plays_in_steps};
 use crate::app::tour;
 use crate::app::view::ViewState;
 use crate::layout::{Axis, Thing, View};
@@ -259,6 +259,7 @@ pub(super) fn tick_beside(view: &mut ViewState, model: &Model, seconds: f64, sec
     }
     let pause = view.pause_at.filter(|pause| *pause as f64 > view.clock);
     let end = pause.unwrap_or(u64::MAX).min(model.span().1);
+    view.since_refresh += seconds;
     let seconds = seconds * view.speed;
     let advance = |pace: &Pace| pace.advance(view.clock, seconds);
     let clock = match view.is_paced {
@@ -266,6 +267,10 @@ pub(super) fn tick_beside(view: &mut ViewState, model: &Model, seconds: f64, sec
         false => view.clock + seconds * 1e9,
     };
     view.clock = clock.min(end as f64);
+    if plays_in_steps(model) && view.since_refresh < REFRESH_SECONDS && view.clock < end as f64 {
+        return;
+    }
+    view.since_refresh = 0.0;
     // Never move the focus backwards: it may be on any of several events with the same time.
     let index = model.index_at(view.clock as u64).max(view.focus.event);
     view.focus = focus_at(view, model, index);

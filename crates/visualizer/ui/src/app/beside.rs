@@ -251,7 +251,7 @@ fn is_significant(change: &Change) -> bool {
 /// Copies the time, selection and view options of `from` to `to`.
 pub(super) fn sync_view(from: &Session, to: &mut Session) {
     let (source_view, view) = (&from.view, &mut to.view);
-    let time = if source_view.playing { source_view.clock as u64 } else { from.model.at(source_view.focus.event) };
+    let time = source_view.now(&from.model);
     if to.model.at(view.focus.event) != time || source_view.playing {
         view.focus = view.focus.at_event(&to.model, to.model.index_at(time));
     }

@@ -8,6 +8,7 @@ pub(crate) mod editor;
 pub mod files;
 pub mod focus;
 pub mod fonts;
+mod instant_cache;
 pub(crate) mod kafka;
 pub mod keys;
 pub mod layouts;

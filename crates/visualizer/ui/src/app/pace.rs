@@ -2,6 +2,8 @@
 //!
 //! The speed is a continuous function of simulated time. It grows linearly with the distance from the nearest moment.
 
+use crate::model::Model;
+
 /// The speed at a major moment, in simulated seconds per second.
 const MAJOR_SPEED: f64 = 0.4;
 /// The speed at a minor moment.
@@ -56,6 +58,16 @@ fn distance(moments: &[u64], clock: f64) -> f64 {
     let since = past.last().map_or(f64::INFINITY, |at| (clock - *at as f64) / 1e9 - HOLD_SECONDS);
     let until = future.first().map_or(f64::INFINITY, |at| (*at as f64 - clock) / 1e9);
     since.max(0.0).min(until)
+}
+
+/// The wall-clock time between two steps of a large cluster, in seconds.
+pub(super) const REFRESH_SECONDS: f64 = 0.25;
+
+/// Whether the panels follow the playback only every [`REFRESH_SECONDS`]. Deriving them from a large cluster's state takes most of
+/// a frame. The cursor and the records on their lines still move in each frame.
+pub(super) fn plays_in_steps(model: &Model) -> bool {
+    const MAX_SMOOTH_CHANNELS: usize = 300;
+    model.traffic().channels.len() > MAX_SMOOTH_CHANNELS
 }
 
 #[cfg(test)]

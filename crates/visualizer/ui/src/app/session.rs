@@ -92,7 +92,6 @@ impl Session {
     /// Builds the panels' input for this frame.
     pub fn scene(&mut self) -> (Scene<'_>, &Story) {
         let rows = self.view.rows(&self.model);
-        let inspection = self.view.inspection(&self.model);
         let result = self.view.result(&self.model);
         let life = self.view.life(&self.model);
         let figures = self.view.figures(&self.model);
@@ -100,10 +99,9 @@ impl Session {
         let scene = Scene {
             model: &self.model,
             view: &self.view,
-            channels: self.model.channels(&state),
+            channels: self.view.cached(&self.model, "channels", || self.model.channels(&state)),
             state,
             rows,
-            inspection,
             result,
             life,
             figures,

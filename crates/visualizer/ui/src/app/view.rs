@@ -11,13 +11,15 @@ use trace::{Name, Partition};
 use crate::app::command::Command;
 use crate::app::files::FileDialog;
 use crate::app::focus::{Focus, History};
+use crate::app::instant_cache::InstantCache;
 use crate::app::layouts::{Pane, Preset};
 use crate::app::narrative::Narrative;
+use crate::app::pace::plays_in_steps;
 use crate::app::runs::RunDialog;
 use crate::layout::charts::{Chart, charts};
 use crate::layout::{
-    Axis, EventRows, Inspection, Lanes, QueueLanes, RangeSummary, ResultTable, Thing, View, queue_lanes, range_summary,
-    result_table,
+    Axis, EventRows, Inspection, Lanes, QueueLanes, RangeSummary, ResultTable, Thing, View, inspect,
+    inspect_without_changes, queue_lanes, range_summary, result_table,
 };
 use crate::model::{Life, Model, Query, RecordSearch};
 use crate::theme::{Theme, Tokens};
@@ -99,13 +101,10 @@ impl Overlays {
     }
 }
 
-/// The cache key of an inspection: the event, the violation, and the number of events in the trace.
-type InspectionKey = (usize, Option<usize>, usize);
-
 /// The cache key of the lanes of queues: the visible range, the selected queue, and the number of events in the trace.
 type QueueLanesKey = (View, Option<Name>, usize);
 
-/// The cache key of the story: its language, its number of lines, and the number of events in the trace. The story of a
+/// The cache key of the story: its language, and the numbers of events in the story and in the trace. The story of a
 /// large trace gets its new lines some time after their events.
 type NarrativeKey = (String, usize, usize);
 
@@ -136,6 +135,8 @@ pub struct ViewState {
     pub(crate) pause_at: Option<u64>,
     /// The playback time in ns. May be between two events during playback.
     pub clock: f64,
+    /// The seconds of playback since the focus last moved.
+    pub(super) since_refresh: f64,
     /// The timeline's visible range.
     pub timeline: View,
     /// The index of the first event at which this trace differs from the one beside it.
@@ -172,7 +173,7 @@ pub struct ViewState {
     pub places: BTreeMap<Pane, egui::Rect>,
     /// A one-line status message, such as why a command failed.
     pub notice: Option<String>,
-    inspection: Option<(InspectionKey, Arc<Option<Inspection>>)>,
+    of_instant: InstantCache,
     /// The cached result table. Keyed by the number of events in the trace, as are `life` and `figures`.
     result: Option<(usize, Arc<ResultTable>)>,
     /// The cached history of the selected record, from its send to its readers or its loss.
@@ -204,6 +205,7 @@ impl ViewState {
             lesson: None,
             pause_at: None,
             clock: 0.0,
+            since_refresh: 0.0,
             timeline: View::whole(model, Axis::Time, 800.0),
             parts_at: None,
             range: None,
@@ -222,7 +224,7 @@ impl ViewState {
             overlays: Overlays::default(),
             places: BTreeMap::new(),
             notice: None,
-            inspection: None,
+            of_instant: InstantCache::default(),
             result: None,
             life: None,
             figures: None,
@@ -251,17 +253,19 @@ impl ViewState {
         self.theme.tokens()
     }
 
-    /// The time shown, in ns. During playback it lies between two events.
+    /// The time shown, in ns. During playback it lies between two events, unless the run plays in steps.
     pub(crate) fn now(&self, model: &Model) -> u64 {
-        if self.playing { self.clock as u64 } else { model.at(self.focus.event) }
+        if self.playing && !plays_in_steps(model) { self.clock as u64 } else { model.at(self.focus.event) }
     }
 
     /// The story, cached until the language changes or the trace grows.
     pub(crate) fn narrative(&self, model: &Model) -> Rc<Narrative> {
-        let story = model.story_lines(&self.language);
-        let (mut cache, key) = (self.narrative.borrow_mut(), (self.language.clone(), story.len(), model.len()));
+        let (mut cache, key) =
+            (self.narrative.borrow_mut(), (self.language.clone(), model.story_events(), model.len()));
         cache.take_if(|(cached_key, _)| *cached_key != key);
-        Rc::clone(&cache.get_or_insert_with(|| (key, Rc::new(Narrative::new(model, story)))).1)
+        Rc::clone(
+            &cache.get_or_insert_with(|| (key, Rc::new(Narrative::new(model, model.story_lines(&self.language))))).1,
+        )
     }
 
     /// The charts, cached until the selected partition changes or the trace grows.
@@ -292,19 +296,24 @@ impl ViewState {
         rows
     }
 
-    /// The inspection of the focused event, cached until the focus moves.
-    pub fn inspection(&mut self, model: &Model) -> Arc<Option<Inspection>> {
-        let cache_key = (self.focus.event, self.focus.violation, model.len());
-        if let Some((cached_key, inspection)) = &self.inspection
-            && *cached_key == cache_key
-        {
-            return Arc::clone(inspection);
-        }
-        let violations = &model.outline().violations;
-        let report = self.focus.violation.and_then(|number| violations.get(number)).map(|item| item.index);
-        let inspection = Arc::new(crate::layout::inspect(model, self.focus.event, report));
-        self.inspection = Some((cache_key, Arc::clone(&inspection)));
-        inspection
+    /// A value that depends only on the instant that is shown and on `inputs`, which is kept while both stay the same.
+    pub(crate) fn cached<T: Send + Sync + 'static>(
+        &self,
+        model: &Model,
+        inputs: impl egui::AsIdSalt,
+        build: impl FnOnce() -> T,
+    ) -> Arc<T> {
+        self.of_instant.get((self.focus.event, self.now(model), model.len()), egui::Id::unique(inputs), build)
+    }
+
+    /// The inspection of the focused event. Comparing two states takes too long for playback, so it has no changes then.
+    pub fn inspection(&self, model: &Model) -> Arc<Option<Inspection>> {
+        self.cached(model, ("inspection", self.focus.violation, self.playing), || {
+            let violations = &model.outline().violations;
+            let report = self.focus.violation.and_then(|number| violations.get(number)).map(|item| item.index);
+            let inspect = if self.playing { inspect_without_changes } else { inspect };
+            inspect(model, self.focus.event, report)
+        })
     }
 
     /// The result of the run, cached until the trace grows.

@@ -66,6 +66,13 @@ pub struct WhyStep {
 /// Collects the details of an event. If `violation` is the index of a report that the event caused, the inspection
 /// explains that report.
 pub fn inspect(model: &Model, index: usize, violation: Option<usize>) -> Option<Inspection> {
+    let inspection = inspect_without_changes(model, index, violation)?;
+    let changes = reword_changes(difference(&model.state_after(index), &model.state_after(index + 1)));
+    Some(Inspection { changes, ..inspection })
+}
+
+/// Like [`inspect`], without comparing the states before and after the event.
+pub(crate) fn inspect_without_changes(model: &Model, index: usize, violation: Option<usize>) -> Option<Inspection> {
     let event = model.events().get(index)?;
     let value = serde_json::to_value(event).unwrap_or_default();
     let mut fields = Vec::new();
@@ -84,7 +91,7 @@ pub fn inspect(model: &Model, index: usize, violation: Option<usize>) -> Option<
         fields,
         cause: model.index_of(event.cause),
         effects: model.effects(index),
-        changes: reword_changes(difference(&model.state_after(index), &model.state_after(index + 1))),
+        changes: Vec::new(),
         why: why(model, index),
         explanation: model.explain_violation(violation.unwrap_or(index)),
     })

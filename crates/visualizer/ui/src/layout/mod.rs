@@ -27,6 +27,7 @@ pub(crate) mod topics;
 mod traffic;
 mod view;
 
+pub(crate) use inspector::inspect_without_changes;
 pub use inspector::{Inspection, WhyStep, inspect};
 pub use kafka::controllers::{ControllerLane, controller_lane, is_controller};
 pub use kafka::groups::{GroupLanes, OwnerBlock, OwnerLane, Rebalance, group_lanes};

@@ -1,5 +1,6 @@
 //! Builds the result table of a run, with a row for each service, group and queue.
 
+use figures::table::Metric;
 use results::variants::longest_outages;
 
 use super::services::describe_waits;
@@ -66,12 +67,16 @@ pub fn result_table(model: &Model) -> ResultTable {
     }
 }
 
-/// For example `longest wait: 8.2 s to write, 14.0 s to read`.
+/// For example `longest wait: 8.2 s to write, 14.0 s from sending to processing`. The waits of programs are unknown.
 fn longest_waits(model: &Model) -> Option<String> {
-    let record = model.verdict_record()?;
+    let record = model.verdict_record().filter(|_| !model.has_programs())?;
+    let all = [
+        (Metric::WriteWait, longest_outages(record), "to write"),
+        (Metric::ReadWait, &record.read_wait_seconds, "from sending to processing"),
+    ];
     let mut parts = Vec::new();
-    for (waits, purpose) in [(longest_outages(record), "to write"), (&record.read_wait_seconds, "to read")] {
-        parts.extend(waits.values().copied().reduce(f64::max).map(|seconds| format!("{seconds:.1} s {purpose}")));
+    for (metric, waits, purpose) in all {
+        parts.extend(waits.values().copied().reduce(f64::max).map(|wait| format!("{} {purpose}", metric.format(wait))));
     }
     if parts.is_empty() { None } else { Some(format!("longest wait: {}", parts.join(", "))) }
 }

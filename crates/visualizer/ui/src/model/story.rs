@@ -108,6 +108,11 @@ impl Model {
         fold
     }
 
+    /// The number of events that the story covers.
+    pub(crate) fn story_events(&self) -> usize {
+        self.story_fold().events
+    }
+
     /// The long waits that the story names.
     pub(super) fn story_waits(&self) -> Vec<state::story::Wait> {
         self.story_fold().waits.clone()

@@ -37,9 +37,10 @@ pub(crate) fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     });
 }
 
-/// The colour of the line with this index. The first colours of the palette are those of a small cluster's brokers.
+/// The colour of the line with this index. The first few differ most in their hue.
 pub(super) fn line_colour(index: usize, tokens: &Tokens) -> Color32 {
-    if index == 0 { tokens.link } else { tokens.broker(13 - (index % 12) as i32) }
+    const OF_BROKERS: [i32; 12] = [1, 10, 9, 11, 3, 2, 7, 8, 4, 5, 6, 12];
+    tokens.broker(OF_BROKERS[index % OF_BROKERS.len()])
 }
 
 fn colour_of(ink: Ink, index: usize, tokens: &Tokens) -> Color32 {
@@ -56,10 +57,13 @@ fn show_chart(scene: &Scene, chart: &Chart, ui: &mut Ui, commands: &mut Vec<Comm
     let (model, tokens, rect) = (scene.model, scene.tokens, ui.max_rect());
     let range = scene.view.timeline.on(model, Axis::Time);
     let (from, to, now) = (range.from as u64, range.to as u64, scene.view.now(model));
-    let lines = Vec::from_iter(chart.series.iter().map(|it| it.points((from, to), (rect.width() as usize / 2).max(1))));
+    let columns = (rect.width() as usize / 2).max(1);
+    let inputs = ("chart", &chart.title, scene.view.focus.partition, from, to, columns);
+    let lines = scene.cached(inputs, || Vec::from_iter(chart.series.iter().map(|it| it.points((from, to), columns))));
     let peak = lines.iter().flatten().map(|[_, value]| *value).fold(1.0, f64::max);
     let caption = caption(scene, chart, now, rect.width(), ui);
     let plot_rect = rect.with_min_y(rect.top() + caption_height(chart, rect.width()));
+    let plot_width = f64::from(plot_rect.width() - 28.0).max(1.0);
     let plot = Plot::new("plot")
         .sense(Sense::click_and_drag())
         .allow_drag(false)
@@ -73,7 +77,8 @@ fn show_chart(scene: &Scene, chart: &Chart, ui: &mut Ui, commands: &mut Vec<Comm
         .show_background(false)
         .grid_color(thin(tokens.line, 0.8))
         .grid_spacing(12.0..=120.0)
-        .y_grid_spacer(move |_| value_marks(peak))
+        .x_grid_spacer(|axis| round_marks(axis.bounds, (axis.bounds.1 - axis.bounds.0) * 36.0 / plot_width))
+        .y_grid_spacer(|axis| round_marks(axis.bounds, (peak / 3.5).max(1.0)))
         .custom_x_axes(vec![
             egui_plot::AxisHints::new_x()
                 .label_spacing(28.0..=32.0)
@@ -104,7 +109,7 @@ fn show_chart(scene: &Scene, chart: &Chart, ui: &mut Ui, commands: &mut Vec<Comm
     });
     // The lines are painted as single segments, because egui_plot's `Line` fills the corners of steps.
     let (transform, painter) = (&shown.transform, ui.painter_at(*shown.transform.frame()));
-    for (index, (series, points)) in chart.series.iter().zip(lines).enumerate() {
+    for (index, (series, points)) in chart.series.iter().zip(lines.iter()).enumerate() {
         let stroke = egui::Stroke::new(1.5, colour_of(series.ink, index, tokens));
         for ends in points.array_windows() {
             painter.line_segment(ends.map(|point| transform.position_from_point(&point.into())), stroke);
@@ -136,11 +141,13 @@ fn show_chart(scene: &Scene, chart: &Chart, ui: &mut Ui, commands: &mut Vec<Comm
     });
 }
 
-/// Two to four marks at round values from 0 to `peak`. egui_plot's own are powers of ten, of which a low chart may show only 0.
-fn value_marks(peak: f64) -> Vec<GridMark> {
-    let mut steps = (0..18).flat_map(|power| [1.0, 2.0, 5.0].map(|digit| digit * 10f64.powi(power)));
-    let step_size = steps.find(|step| peak / step < 3.5).unwrap_or(peak);
-    (0..4).map(|index| GridMark { value: f64::from(index) * step_size, step_size }).collect()
+/// Marks at round values, at least `least_step` apart. egui_plot's own are powers of ten, of which a small chart shows too few.
+fn round_marks((from, to): (f64, f64), least_step: f64) -> Vec<GridMark> {
+    const MAX_MARKS: u32 = 50;
+    let mut steps = (-6..18).flat_map(|power| [1.0, 2.0, 5.0].map(|digit| digit * 10f64.powi(power)));
+    let step_size = steps.find(|step| *step >= least_step).unwrap_or(least_step);
+    let values = (0..MAX_MARKS).map(|index| ((from / step_size).ceil() + f64::from(index)) * step_size);
+    values.take_while(|value| *value <= to).map(|value| GridMark { value, step_size }).collect()
 }
 
 /// A value of an axis without the error of its multiplication.

@@ -19,7 +19,7 @@ const COLUMN_WIDTHS: [f32; COLUMNS] = [130.0, 120.0, 100.0, 64.0];
 
 /// Paints the counts, and below them the line about a wait. Its height does not depend on the instant.
 pub(super) fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
-    let counts = counts::counts(scene.instant(), &scene.channels);
+    let counts = scene.cached("counts", || counts::counts(scene.instant(), &scene.channels));
     let has_waits = counts.iter().any(|count| count.subject == Counted::Waits);
     // The widths are those of the largest numbers, so that no count moves during playback.
     let digits = scene.model.traffic().channels.len().max(1).ilog10() as usize + 1;
@@ -28,7 +28,8 @@ pub(super) fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         counts.iter().for_each(|count| show_count(scene, count, digits, ui, commands));
     });
     if has_waits {
-        let text = counts::describe_longest_wait(scene.instant(), None).unwrap_or_default();
+        let text =
+            scene.cached("longest wait", || counts::describe_longest_wait(scene.instant(), None).unwrap_or_default());
         let (_, rect) = ui.allocate_space(vec2(ui.available_width(), 15.0));
         let text = RichText::new(fonts::readable(ui.ctx(), &prose(&text)).0).small().color(scene.tokens.waiting);
         ui.new_child(egui::UiBuilder::new().max_rect(rect.shrink2(vec2(4.0, 0.0))))

@@ -17,8 +17,10 @@ const MAX_RANGES: usize = 6;
 pub(crate) fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     egui::ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
         result::show_harm(scene, ui, commands);
-        let of_violation = scene.inspection.as_ref().as_ref().and_then(|it| it.explanation.as_ref());
-        let explanation = of_violation.or(scene.model.explanation());
+        let violation = scene.view.focus.violation.and_then(|number| scene.model.outline().violations.get(number));
+        let report = violation.map(|item| item.index);
+        let of_violation = scene.cached(("explanation", report), || scene.model.explain_violation(report?));
+        let explanation = Option::as_ref(&of_violation).or(scene.model.explanation());
         if let Some(explanation) = explanation.filter(|it| !it.steps.is_empty()) {
             inspector::show_explanation(scene, explanation, ui, commands);
         }

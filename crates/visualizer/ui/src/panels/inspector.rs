@@ -23,7 +23,8 @@ const MAX_VIOLATIONS: usize = 3;
 
 /// Paints the panel.
 pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
-    let Some(inspection) = scene.inspection.as_ref() else {
+    let inspection = scene.view.inspection(scene.model);
+    let Some(inspection) = inspection.as_ref() else {
         ui.label(RichText::new("The trace holds no events.").color(scene.tokens.muted));
         return;
     };
@@ -38,7 +39,9 @@ pub fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         queue::message::show_link(scene, ui, commands);
         show_violations(scene, ui, commands);
         show_causes(scene, inspection, ui, commands);
-        show_changes(scene, inspection, ui);
+        if !scene.view.playing {
+            show_changes(scene, inspection, ui);
+        }
         show_fields(scene, inspection, ui);
         show_effects(scene, inspection, ui, commands);
     });

@@ -45,7 +45,7 @@ use state::ClusterState;
 
 use crate::app::view::ViewState;
 use crate::layout::topics::Instant;
-use crate::layout::{EventRows, Inspection, RangeSummary, ResultTable};
+use crate::layout::{EventRows, RangeSummary, ResultTable};
 use crate::model::{ChannelState, Life, Likelihood, Model, OwnNotes, Severity};
 use crate::theme::Tokens;
 use crate::typography::{Bold, size};
@@ -63,11 +63,9 @@ pub struct Scene<'a> {
     /// The cluster right after the focused event.
     pub state: Arc<ClusterState>,
     /// The user's partitions or queues in that state.
-    pub(crate) channels: Vec<ChannelState>,
+    pub(crate) channels: Arc<Vec<ChannelState>>,
     /// The rows of the event list.
     pub rows: Arc<EventRows>,
-    /// The inspection of the focused event.
-    pub inspection: Arc<Option<Inspection>>,
     /// The run's verdict and totals.
     pub result: Arc<ResultTable>,
     /// The selected record's history, from its send to its readers or its loss.
@@ -83,6 +81,15 @@ pub struct Scene<'a> {
 }
 
 impl Scene<'_> {
+    /// See [`ViewState::cached`].
+    pub(crate) fn cached<T: Send + Sync + 'static>(
+        &self,
+        inputs: impl egui::AsIdSalt,
+        build: impl FnOnce() -> T,
+    ) -> Arc<T> {
+        self.view.cached(self.model, inputs, build)
+    }
+
     /// The instant that is shown.
     pub(crate) fn instant(&self) -> Instant<'_> {
         Instant { model: self.model, state: &self.state, event: self.view.focus.event, time: self.view.now(self.model) }

@@ -49,8 +49,7 @@ pub(super) fn show_totals(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command
             ui.label(RichText::new(prose(verdict)).small().color(scene.tokens.muted));
         }
         if let Some(waits) = &scene.result.longest_waits {
-            ui.label(waits)
-                .on_hover_text("A record's wait to read lasts from its sending until its processing starts.");
+            ui.label(RichText::new(waits).small());
         }
         ui.add_space(4.0);
         for row in &scene.result.rows {

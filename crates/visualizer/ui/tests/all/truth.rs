@@ -132,7 +132,10 @@ fn unread_messages_are_shown_before_the_final_read_with_the_waits_of_the_result(
     assert!(state.queue("mail").unwrap().depth() > 0, "{printed}");
 
     let line = printed.lines().find(|line| line.starts_with("longest wait: ")).unwrap();
-    assert_shown(&harness, &[&line.replace(" (support)", "").replace(" (warehouse)", "")]);
+    assert_shown(
+        &harness,
+        &[&line.replace(" (support)", "").replace("to read (warehouse)", "from sending to processing")],
+    );
     // Its publisher has no confirms, and so does not wait itself.
     assert!(printed.contains("warehouse  reads nothing from orders"), "{printed}");
     let waits = model(&harness).waits("warehouse".into());

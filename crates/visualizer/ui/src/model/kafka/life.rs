@@ -70,7 +70,8 @@ impl Model {
             steps.insert(position, LifeStep { index, what: LifeEvent::Aborted(reason) });
         }
         let lost = is_acked && !is_in_log && !is_deleted && !is_expired;
-        Life { record, steps, fates, flow_failures: self.flow_failures_of(record), lost, aborted: abort.is_some() }
+        let flow_failures = self.flow_failures_of(record, &steps);
+        Life { record, steps, fates, flow_failures, lost, aborted: abort.is_some() }
     }
 
     /// The progress of each of the partition's readers with a record.

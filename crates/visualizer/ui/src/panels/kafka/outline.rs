@@ -13,7 +13,7 @@ use crate::panels::outline::{first_that_fits, marked_line, matches_filter, secti
 use crate::panels::{Scene, line, severity_colour, severity_glyph};
 
 /// The limit on partitions in one list. The filter finds the others.
-const MAX_PARTITIONS: usize = 100;
+const MAX_PARTITIONS: usize = 30;
 /// The limit on listed aborts. The list is centred on the focus.
 const MAX_ABORTS: usize = 50;
 /// A longer list of aborts starts collapsed, so that it does not push the partitions out of sight.
@@ -21,18 +21,18 @@ const MAX_ABORTS_OPEN: usize = 4;
 
 /// Lists the user's partitions, unhealthy ones first, and then the internal topics, collapsed.
 pub fn show_partitions(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
-    let mut all = scene.model.partitions();
-    all.retain(|partition| matches_filter(scene, &partition.to_string()));
-    let (mut internal, mut user_partitions): (Vec<_>, Vec<_>) =
-        all.into_iter().partition(|partition| is_internal(partition.topic));
-    worst_first(&scene.state, &mut user_partitions);
-    section(ui, "Partitions", user_partitions.len(), true, |ui| show_list(scene, ui, &user_partitions, commands));
-    for topic_partitions in internal.chunk_by_mut(|a, b| a.topic == b.topic) {
-        let name = topic_partitions[0].topic;
-        section(ui, name.as_str(), topic_partitions.len(), false, |ui| {
-            worst_first(&scene.state, topic_partitions);
-            show_list(scene, ui, topic_partitions, commands);
-        });
+    let lists = scene.cached(("outline's partitions", &scene.view.wanted), || {
+        let mut all = scene.model.partitions();
+        all.retain(|partition| scene.view.wanted.is_empty() || matches_filter(scene, &partition.to_string()));
+        let (mut internal, mut of_user): (Vec<_>, Vec<_>) = all.into_iter().partition(|it| is_internal(it.topic));
+        worst_first(&scene.state, &mut of_user);
+        internal.chunk_by_mut(|a, b| a.topic == b.topic).for_each(|of_topic| worst_first(&scene.state, of_topic));
+        (internal, of_user)
+    });
+    let (internal, of_user) = &*lists;
+    section(ui, "Partitions", of_user.len(), true, |ui| show_list(scene, ui, of_user, commands));
+    for of_topic in internal.chunk_by(|a, b| a.topic == b.topic) {
+        section(ui, of_topic[0].topic.as_str(), of_topic.len(), false, |ui| show_list(scene, ui, of_topic, commands));
     }
 }
 
@@ -47,9 +47,10 @@ fn show_list(scene: &Scene, ui: &mut Ui, partitions: &[Partition], commands: &mu
 }
 
 fn show_partition(scene: &Scene, ui: &mut Ui, partition: Partition, commands: &mut Vec<Command>) {
-    let health = scene.model.health(&scene.state, partition);
-    let severity = health.as_ref().map_or(Severity::Trace, |health| health.severity);
-    let [long, short] = health.as_ref().map_or(["not created".into(), String::new()], Health::labels);
+    let health = scene.cached(("health", partition), || scene.model.health(&scene.state, partition));
+    let health = Option::as_ref(&health);
+    let severity = health.map_or(Severity::Trace, |health| health.severity);
+    let [long, short] = health.map_or(["not created".into(), String::new()], Health::labels);
     let leader = scene.state.partitions.get(&partition).and_then(|stored| stored.leader);
     let (glyph, glyph_colour, colour) = match severity {
         Severity::Trace | Severity::Normal => {
@@ -65,7 +66,7 @@ fn show_partition(scene: &Scene, ui: &mut Ui, partition: Partition, commands: &m
     let response =
         marked_line(ui, selected, [(glyph, glyph_colour), (&name, colour), (shown, scene.tokens.muted)], &label);
     let response = match health {
-        Some(health) => response.on_hover_text(health.sentence()),
+        Some(health) => response.on_hover_ui(|ui| _ = ui.label(health.sentence())),
         None => response,
     };
     if response.clicked() {
@@ -101,13 +102,14 @@ pub fn show_groups(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
             if line(ui, selected, text, shown, &label).on_hover_text(tip).clicked() {
                 commands.push(Command::Group(*name));
             }
-            for member in group.members.values() {
-                let (selected, owns) = (scene.view.focus.node == Some(member.client), member.describe_assignment());
+            for (id, member) in &group.members {
+                let selected = scene.view.focus.node == Some(member.client);
+                let owns = scene.cached(("assignment", name, id), || member.describe_assignment());
                 let count = counted(member.assigned.len() as u64, "partition");
                 let text = RichText::new(format!("   {}", member.client)).color(scene.tokens.muted);
                 let label = format!("member {} of {name}: {owns}", member.client);
                 let shown = first_that_fits(ui, member.client.as_str(), [&owns, &count]);
-                if line(ui, selected, text, shown, &label).on_hover_text(&owns).clicked() {
+                if line(ui, selected, text, shown, &label).on_hover_text(owns.as_str()).clicked() {
                     commands.push(Command::Node(member.client));
                 }
             }

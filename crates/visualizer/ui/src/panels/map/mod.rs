@@ -42,7 +42,8 @@ fn show_map(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
         reduced_motion: view.reduced_motion,
         can_inject: view.is_on_desktop && fork_time.is_ok(),
     };
-    let map = map_at(model, &scene.state, focus.event, &options);
+    let inputs = ("map", format!("{options:?}"));
+    let map = scene.cached(inputs, || map_at(model, &scene.state, focus.event, &options));
     let canvas = Canvas { painter: ui.painter_at(rect), origin: rect.min, scale: map.scale, tokens: scene.tokens };
     let seconds = (view.playing && !view.reduced_motion).then_some(view.clock / 1e9);
 

@@ -31,7 +31,7 @@ pub(crate) fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
             });
         },
     );
-    let lines = (contents.lines)(at);
+    let lines = scene.cached("lines of records", || (contents.lines)(at));
     if lines.is_empty() {
         ui.weak(format!("No {} exists at this time.", model.terms().partition));
     }
@@ -43,7 +43,8 @@ pub(crate) fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
             let mut ui = ui.new_child(UiBuilder::new().max_rect(rect).id_salt(index));
             match lines[index] {
                 Line::Heading(source, reader) => {
-                    show_heading(scene, (contents.heading)(at, source, reader), &mut ui, commands);
+                    let heading = scene.cached(("heading", index), || (contents.heading)(at, source, reader));
+                    show_heading(scene, Heading::clone(&heading), &mut ui, commands);
                 }
                 Line::Row(channel, reader) => {
                     let row = (contents.row)(at, channel, reader, RowStyle::PANEL.room(rect.width()));
