@@ -9,7 +9,7 @@ use super::{Scene, grid, small};
 use crate::app::command::Command;
 use crate::layout::Axis;
 use crate::layout::charts::{Chart, Ink};
-use crate::model::Condition;
+use crate::model::{ChannelCounts, Condition};
 use crate::theme::{Tokens, thin};
 
 /// The least size of a chart with its title and legend, in points.
@@ -166,7 +166,12 @@ fn caption(scene: &Scene, chart: &Chart, now: u64, width: f32, ui: &Ui) -> std::
     let mut job = LayoutJob::default();
     job.append(&format!("{}\n", chart.title), 0.0, text_format(small(), scene.tokens.text));
     for (index, series) in chart.series.iter().enumerate() {
-        let entry = format!("{}: {}", series.name, chart.format(series.value_at(now))).replace(' ', "\u{a0}");
+        // The line of a count is sampled, and may be later than the count above the map.
+        let value = match series.ink {
+            Ink::Problem(problem) => scene.cached("totals", || ChannelCounts::of(&scene.channels)).get(problem) as f64,
+            _ => series.value_at(now),
+        };
+        let entry = format!("{}: {}", series.name, chart.format(value)).replace(' ', "\u{a0}");
         job.append(&format!("{entry}   "), 0.0, text_format(small(), colour_of(series.ink, index, scene.tokens)));
     }
     job.wrap.max_width = width;
