@@ -29,7 +29,7 @@ draw() {
 investigate() { draw "$@" --layout investigate --size 1500x860; }
 
 run mail
-draw mail-failover.gif --from 9s --to 23s --seconds 14 --size 1100x680
+draw mail-failover.gif --from 9s --to 23s --seconds 14 --size 1280x720 --editor
 run broker-outage-is-invisible
 # The fork that a right-click on broker-3 starts.
 { cat "$runs/run/plan.toml" && printf '[[fault]]\nid = "fork-1"\nat = "15s"\nkind = "crash"\nnode = "broker-3"\ndown = "25s"\n'; } >"$runs/fork.toml"

@@ -1,4 +1,4 @@
-"""Opens the pages that hold the viewer in Chromium, from files, and uses them with the mouse."""
+"""Opens the pages that hold the viewer in headless Chromium, from files, and uses them with the mouse."""
 
 from __future__ import annotations
 
@@ -15,12 +15,17 @@ from urllib.parse import urldefrag
 
 import pytest
 from PIL import Image, ImageChops
-from playwright.sync_api import Browser, Page, sync_playwright
+from playwright.sync_api import Browser, Page, Playwright
+from support import (
+    ODRADEK,
+    ROOT,
+    VIEWER,
+    launch_chromium,
+    odradek,
+    report_of_run,
+    wait_for,
+)
 
-ROOT = Path(__file__).resolve().parents[3]
-ODRADEK = os.environ["ODRADEK"]
-VIEWER = Path(os.environ["ODRADEK_VIEWER"])
-FLAGS = ["--disable-background-networking", "--disable-component-update", "--enable-unsafe-swiftshader"]
 WIDTH = 1440
 HEIGHT = 900
 # Positions in the canvas, from its top left corner.
@@ -31,9 +36,8 @@ TRY_IT = (-260, -25)
 
 
 @pytest.fixture(scope="session")
-def browser() -> Iterator[Browser]:
-    with sync_playwright() as playwright:
-        yield playwright.chromium.launch(executable_path=shutil.which("chromium"), args=FLAGS)
+def browser(playwright: Playwright) -> Browser:
+    return launch_chromium(playwright)
 
 
 @pytest.fixture
@@ -57,27 +61,6 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Path:
     file = tmp_path_factory.mktemp("site") / "index.html"
     subprocess.run([ROOT / "docs/viewer/build", ODRADEK, VIEWER, file], check=True)
     return file
-
-
-def odradek(folder: Path, *arguments: str) -> None:
-    result = subprocess.run([ODRADEK, *arguments], cwd=folder, capture_output=True, text=True, check=False)
-    assert result.returncode in (0, 1), result.stderr
-
-
-def report_of_run(folder: Path, *arguments: str) -> Path:
-    odradek(folder, "run", *arguments, "--out", "run")
-    odradek(folder, "report", "run")
-    return folder / "run/report.html"
-
-
-def wait_for(page: Page, condition: str) -> dict[str, Any]:
-    """Waits until the JavaScript expression holds for the viewer's status `it`, and returns that status."""
-    for _ in range(600):
-        status = page.evaluate("window.odradekViewer && JSON.parse(odradekViewer.status())")
-        if status and page.evaluate(f"(it) => {condition}", status):
-            return dict(status)
-        page.wait_for_timeout(100)
-    raise AssertionError(f"{condition} does not hold for {status}")
 
 
 def open_page(page: Page, file: Path) -> dict[str, Any]:
@@ -114,16 +97,17 @@ def assert_plays(page: Page, name: str) -> None:
     assert ImageChops.difference(before, picture(page, f"{name}-later")).getbbox()
 
 
-def assert_fits_a_phone(page: Page) -> None:
-    page.set_viewport_size({"width": 390, "height": 760})
+def assert_fits_small_screens(page: Page) -> None:
     page.evaluate("document.querySelectorAll('details').forEach((it) => it.open = true)")
-    assert page.evaluate("document.documentElement.scrollWidth") <= 390
+    for width, height in [(390, 760), (768, 1024), (1093, 500)]:
+        page.set_viewport_size({"width": width, "height": height})
+        assert page.evaluate("document.documentElement.scrollWidth") <= width
     page.set_viewport_size({"width": WIDTH, "height": HEIGHT})
 
 
 def test_the_page_has_the_keyboard_until_the_replay_is_open(page: Page, tmp_path: Path) -> None:
     page.goto(report_of_run(tmp_path, "acks-one-loses").as_uri())
-    assert_fits_a_phone(page)
+    assert_fits_small_screens(page)
     page.keyboard.press("End")
     page.wait_for_timeout(500)
     assert page.evaluate("scrollY") > 0 and page.evaluate("window.odradekViewer") is None
@@ -144,18 +128,24 @@ def test_the_page_has_the_keyboard_until_the_replay_is_open(page: Page, tmp_path
     assert page.locator("canvas").is_hidden() and not page.evaluate("lastKey.defaultPrevented")
 
 
-@pytest.mark.parametrize(("width", "height", "density"), [(390, 760, 3), (1093, 500, 1.25)])
-def test_a_narrow_or_low_screen_keeps_the_language_and_the_lesson(browser: Browser, site: Path, width: int, height: int, density: float) -> None:
-    # With an emulated density alone, Chromium tells the canvas a wrong number of pixels.
-    flags = [*FLAGS, f"--force-device-scale-factor={density}"]
-    dense = browser.browser_type.launch(executable_path=shutil.which("chromium"), args=flags)
-    page = dense.new_page(viewport={"width": width, "height": height}, device_scale_factor=density, locale="ko-KR")
+@pytest.mark.parametrize(("width", "height", "density"), [(390, 760, 3), (1093, 500, 1.25), (WIDTH, HEIGHT, 2)])
+def test_a_small_or_dense_screen_has_a_sharp_lesson_and_replay(playwright: Playwright, site: Path, width: int, height: int, density: float) -> None:
+    dense = launch_chromium(playwright, density=density)
+    page = dense.new_page(viewport={"width": width, "height": height}, device_scale_factor=density, locale="ko-KR", reduced_motion="reduce")
+    page.set_default_timeout(120_000)
     page.goto(f"{site.as_uri()}#lesson=5")
     wait_for(page, "it.lesson === 5 && it.language === 'ko' && !it.playing")
     assert page.evaluate("document.documentElement.scrollWidth") <= width
     assert abs(page.evaluate("document.querySelector('canvas').width") - width * density) < 2
     picture(page, f"lesson-{width}")
     assert page.url.endswith("#language=ko&lesson=5")
+
+    page.get_by_role("button", name="A broker fails").click()
+    wait_for(page, "it.scenario === 'mail' && it.playing")
+    page.keyboard.press("Space")
+    status = wait_for(page, "!it.playing")
+    assert status["panels"] == (1 if width < 800 else 4)
+    picture(page, f"replay-{width}")
     dense.close()
 
 
@@ -180,7 +170,8 @@ def test_the_report_of_a_table_replays_the_example_of_a_finding(page: Page, tmp_
     odradek(tmp_path, "sweep", "scenario.toml", "--variant", "buggy", "--crash-points", "--quick", "--out", "table")
     odradek(tmp_path, "report", "table")
     page.goto((tmp_path / "table/report.html").as_uri())
-    assert_fits_a_phone(page)
+    assert_fits_small_screens(page)
+    assert page.locator("[href]").count() == 0, "a link is dead if the page is sent alone"
     page.get_by_role("button", name="Replay", exact=True).first.click()
     wait_for(page, "it.layout === 'Journey' && it.violation === 0")
     if out := os.environ.get("OUT"):
@@ -191,7 +182,8 @@ def test_the_report_of_a_table_replays_the_example_of_a_finding(page: Page, tmp_
 def test_the_text_shows_without_scripts(browser: Browser, tmp_path: Path) -> None:
     page = browser.new_page(java_script_enabled=False)
     page.goto(report_of_run(tmp_path, "acks-one-loses").as_uri())
-    assert "507 of 1,283" in page.locator(".headline").inner_text() and page.locator("canvas").is_hidden()
+    lost = json.loads((tmp_path / "run/verdict.json").read_text())["records"]["lost"]
+    assert page.locator(".headline").inner_text().startswith(f"{lost} of ") and page.locator("canvas").is_hidden()
     page.close()
 
 
