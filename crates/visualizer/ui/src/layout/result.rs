@@ -1,5 +1,8 @@
 //! Builds the result table of a run, with a row for each service, group and queue.
 
+use figures::table::Metric;
+use results::variants::longest_outages;
+
 use super::services::describe_waits;
 use super::{CountsIn, Thing, grouped};
 use crate::model::{Model, service_of};
@@ -22,6 +25,8 @@ pub struct ResultRow {
 pub struct ResultTable {
     /// The reason from `verdict.json`, if that file exists.
     pub verdict: Option<String>,
+    /// The longest waits, as the verdict has them.
+    pub longest_waits: Option<String>,
     /// Services, then groups or queues, by name.
     pub rows: Vec<ResultRow>,
 }
@@ -55,5 +60,23 @@ pub fn result_table(model: &Model) -> ResultTable {
         rows.push(ResultRow { thing: Thing::Service(service), name: service.to_string(), did: did.join(", "), waited });
     }
     rows.extend((model.layouts().result_rows)(model));
-    ResultTable { verdict: model.record().map(|record| record.reason.clone()), rows }
+    ResultTable {
+        verdict: model.record().map(|record| record.reason.clone()),
+        longest_waits: longest_waits(model),
+        rows,
+    }
+}
+
+/// For example `longest wait: 8.2 s to write, 14.0 s from sending to processing`. The waits of programs are unknown.
+fn longest_waits(model: &Model) -> Option<String> {
+    let record = model.verdict_record().filter(|_| !model.has_programs())?;
+    let all = [
+        (Metric::WriteWait, longest_outages(record), "to write"),
+        (Metric::ReadWait, &record.read_wait_seconds, "from sending to processing"),
+    ];
+    let mut parts = Vec::new();
+    for (metric, waits, purpose) in all {
+        parts.extend(waits.values().copied().reduce(f64::max).map(|wait| format!("{} {purpose}", metric.format(wait))));
+    }
+    if parts.is_empty() { None } else { Some(format!("longest wait: {}", parts.join(", "))) }
 }

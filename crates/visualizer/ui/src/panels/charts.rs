@@ -2,14 +2,14 @@
 
 use egui::text::LayoutJob;
 use egui::{Color32, Rect, Sense, Ui, UiBuilder, WidgetInfo, accesskit::Role, vec2};
-use egui_plot::{Plot, Span};
+use egui_plot::{GridMark, Plot, Span};
 
 use super::events::text_format;
 use super::{Scene, grid, small};
 use crate::app::command::Command;
 use crate::layout::Axis;
 use crate::layout::charts::{Chart, Ink};
-use crate::model::Condition;
+use crate::model::{ChannelCounts, Condition};
 use crate::theme::{Tokens, thin};
 
 /// The least size of a chart with its title and legend, in points.
@@ -37,9 +37,10 @@ pub(crate) fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     });
 }
 
-/// The colour of the line with this index. The first colours of the palette are those of a small cluster's brokers.
+/// The colour of the line with this index. The first few differ most in their hue.
 pub(super) fn line_colour(index: usize, tokens: &Tokens) -> Color32 {
-    if index == 0 { tokens.link } else { tokens.broker(13 - (index % 12) as i32) }
+    const OF_BROKERS: [i32; 12] = [1, 10, 9, 11, 3, 2, 7, 8, 4, 5, 6, 12];
+    tokens.broker(OF_BROKERS[index % OF_BROKERS.len()])
 }
 
 fn colour_of(ink: Ink, index: usize, tokens: &Tokens) -> Color32 {
@@ -56,10 +57,13 @@ fn show_chart(scene: &Scene, chart: &Chart, ui: &mut Ui, commands: &mut Vec<Comm
     let (model, tokens, rect) = (scene.model, scene.tokens, ui.max_rect());
     let range = scene.view.timeline.on(model, Axis::Time);
     let (from, to, now) = (range.from as u64, range.to as u64, scene.view.now(model));
-    let lines = Vec::from_iter(chart.series.iter().map(|it| it.points((from, to), (rect.width() as usize / 2).max(1))));
+    let columns = (rect.width() as usize / 2).max(1);
+    let inputs = ("chart", &chart.title, scene.view.focus.partition, from, to, columns);
+    let lines = scene.cached(inputs, || Vec::from_iter(chart.series.iter().map(|it| it.points((from, to), columns))));
     let peak = lines.iter().flatten().map(|[_, value]| *value).fold(1.0, f64::max);
     let caption = caption(scene, chart, now, rect.width(), ui);
     let plot_rect = rect.with_min_y(rect.top() + caption_height(chart, rect.width()));
+    let plot_width = f64::from(plot_rect.width() - 28.0).max(1.0);
     let plot = Plot::new("plot")
         .sense(Sense::click_and_drag())
         .allow_drag(false)
@@ -73,6 +77,8 @@ fn show_chart(scene: &Scene, chart: &Chart, ui: &mut Ui, commands: &mut Vec<Comm
         .show_background(false)
         .grid_color(thin(tokens.line, 0.8))
         .grid_spacing(12.0..=120.0)
+        .x_grid_spacer(|axis| round_marks(axis.bounds, (axis.bounds.1 - axis.bounds.0) * 36.0 / plot_width))
+        .y_grid_spacer(|axis| round_marks(axis.bounds, (peak / 3.5).max(1.0)))
         .custom_x_axes(vec![
             egui_plot::AxisHints::new_x()
                 .label_spacing(28.0..=32.0)
@@ -103,7 +109,7 @@ fn show_chart(scene: &Scene, chart: &Chart, ui: &mut Ui, commands: &mut Vec<Comm
     });
     // The lines are painted as single segments, because egui_plot's `Line` fills the corners of steps.
     let (transform, painter) = (&shown.transform, ui.painter_at(*shown.transform.frame()));
-    for (index, (series, points)) in chart.series.iter().zip(lines).enumerate() {
+    for (index, (series, points)) in chart.series.iter().zip(lines.iter()).enumerate() {
         let stroke = egui::Stroke::new(1.5, colour_of(series.ink, index, tokens));
         for ends in points.array_windows() {
             painter.line_segment(ends.map(|point| transform.position_from_point(&point.into())), stroke);
@@ -135,6 +141,15 @@ fn show_chart(scene: &Scene, chart: &Chart, ui: &mut Ui, commands: &mut Vec<Comm
     });
 }
 
+/// Marks at round values, at least `least_step` apart. egui_plot's own are powers of ten, of which a small chart shows too few.
+fn round_marks((from, to): (f64, f64), least_step: f64) -> Vec<GridMark> {
+    const MAX_MARKS: u32 = 50;
+    let mut steps = (-6..18).flat_map(|power| [1.0, 2.0, 5.0].map(|digit| digit * 10f64.powi(power)));
+    let step_size = steps.find(|step| *step >= least_step).unwrap_or(least_step);
+    let values = (0..MAX_MARKS).map(|index| ((from / step_size).ceil() + f64::from(index)) * step_size);
+    values.take_while(|value| *value <= to).map(|value| GridMark { value, step_size }).collect()
+}
+
 /// A value of an axis without the error of its multiplication.
 pub(super) fn tick(value: f64) -> String {
     ((value * 1e6).round() / 1e6 + 0.0).to_string()
@@ -142,7 +157,7 @@ pub(super) fn tick(value: f64) -> String {
 
 /// The height of the title and the legend. It does not depend on the values, so that the plot keeps its size.
 fn caption_height(chart: &Chart, width: f32) -> f32 {
-    let legend: f32 = chart.series.iter().map(|series| (series.name.len() + 8) as f32 * 5.8).sum();
+    let legend: f32 = chart.series.iter().map(|series| (series.name.len() + 9) as f32 * 5.8).sum();
     if legend > width { CAPTION_HEIGHT } else { CAPTION_HEIGHT - 13.0 }
 }
 
@@ -151,7 +166,12 @@ fn caption(scene: &Scene, chart: &Chart, now: u64, width: f32, ui: &Ui) -> std::
     let mut job = LayoutJob::default();
     job.append(&format!("{}\n", chart.title), 0.0, text_format(small(), scene.tokens.text));
     for (index, series) in chart.series.iter().enumerate() {
-        let entry = format!("{} {}", series.name, chart.format(series.value_at(now))).replace(' ', "\u{a0}");
+        // The line of a count is sampled, and may be later than the count above the map.
+        let value = match series.ink {
+            Ink::Problem(problem) => scene.cached("totals", || ChannelCounts::of(&scene.channels)).get(problem) as f64,
+            _ => series.value_at(now),
+        };
+        let entry = format!("{}: {}", series.name, chart.format(value)).replace(' ', "\u{a0}");
         job.append(&format!("{entry}   "), 0.0, text_format(small(), colour_of(series.ink, index, scene.tokens)));
     }
     job.wrap.max_width = width;

@@ -8,7 +8,7 @@ use super::{Scene, inspector, outline, result};
 use crate::app::command::Command;
 use crate::app::layouts::Preset;
 use crate::theme::Tokens;
-use crate::typography::Bold;
+use crate::typography::{Bold, prose};
 
 /// The number of ranges of affected records that are listed.
 const MAX_RANGES: usize = 6;
@@ -17,8 +17,10 @@ const MAX_RANGES: usize = 6;
 pub(crate) fn ui(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     egui::ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
         result::show_harm(scene, ui, commands);
-        let of_violation = scene.inspection.as_ref().as_ref().and_then(|it| it.explanation.as_ref());
-        let explanation = of_violation.or(scene.model.explanation());
+        let violation = scene.view.focus.violation.and_then(|number| scene.model.outline().violations.get(number));
+        let report = violation.map(|item| item.index);
+        let of_violation = scene.cached(("explanation", report), || scene.model.explain_violation(report?));
+        let explanation = Option::as_ref(&of_violation).or(scene.model.explanation());
         if let Some(explanation) = explanation.filter(|it| !it.steps.is_empty()) {
             inspector::show_explanation(scene, explanation, ui, commands);
         }
@@ -54,7 +56,7 @@ pub(crate) fn sentences(explanation: &Explanation, tokens: &Tokens, ui: &mut Ui)
 
 fn show_sentence(label: &str, text: &str, ui: &mut Ui) {
     let mut job = LayoutJob::default();
-    for part in [RichText::new(label).bold(), RichText::new(text.replace('`', ""))] {
+    for part in [RichText::new(label).bold(), RichText::new(prose(text))] {
         part.append_to(&mut job, ui.style(), FontSelection::Default, Align::Center);
     }
     ui.label(job);
@@ -65,7 +67,7 @@ pub(crate) fn steps(explanation: &Explanation, tokens: &Tokens, ui: &mut Ui) {
     Grid::new("steps").spacing([16.0, 2.0]).show(ui, |ui| {
         for step in &explanation.steps {
             let colour = colour_of(step.kind, tokens);
-            ui.colored_label(colour, step.text.replace('`', ""));
+            ui.colored_label(colour, prose(&step.text));
             ui.colored_label(colour, &step.remark);
             step.code.iter().for_each(|line| show_line(line, tokens, ui));
             ui.end_row();
