@@ -4,6 +4,7 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
+use bytes::Bytes;
 use serde_json::Value;
 use wire::kafka::messages::{MetadataRequest, SaslAuthenticateRequest, SaslHandshakeRequest};
 use wire::kafka::{Request, RequestHeader, Response, StrBytes, decode_response, encode_request};
@@ -29,7 +30,7 @@ fn call(stream: &mut TcpStream, request: impl Into<Request>) -> Option<Response>
     stream.read_exact(&mut prefix).ok()?;
     let mut body = vec![0; u32::from_be_bytes(prefix) as usize];
     stream.read_exact(&mut body).unwrap();
-    Some(decode_response(request.api().key(), 1, [&prefix, &body[..]].concat().into()).unwrap().1)
+    Some(decode_response(request.api().key(), 1, Bytes::from([&prefix, &body[..]].concat())).unwrap().1)
 }
 
 /// Connects and sends the first token. Also returns the error code and the token of the response.

@@ -1,5 +1,6 @@
 //! Sends requests to a process of Kafka outside the run's network.
 
+use bytes::Bytes;
 use trace::Partition;
 use wire::kafka::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use wire::kafka::messages::{ListOffsetsRequest, ListOffsetsResponse, MetadataRequest, MetadataResponse};
@@ -28,7 +29,7 @@ pub trait Requests {
         let request = request.into();
         let frame = encode_request(&RequestHeader::new(request.api(), version, 1, None), &request).ok()?.join();
         let frame = self.exchange(&frame).await?;
-        Some(decode_response(request.api().key(), version, frame.into()).ok()?.1)
+        Some(decode_response(request.api().key(), version, Bytes::from(frame)).ok()?.1)
     }
 
     /// Fetches the metadata of all topics.

@@ -56,7 +56,7 @@ fn call(address: SocketAddr, version: i16, request: impl Into<Request>) -> Optio
     let mut buffer = prefix.to_vec();
     buffer.resize(4 + u32::from_be_bytes(prefix) as usize, 0);
     stream.read_exact(&mut buffer[4..]).ok()?;
-    let (correlation, response) = decode_response(api.key(), version, buffer.into()).unwrap();
+    let (correlation, response) = decode_response(api.key(), version, bytes::Bytes::from(buffer)).unwrap();
     assert_eq!(correlation, 7);
     Some(response)
 }

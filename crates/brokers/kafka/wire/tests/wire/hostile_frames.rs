@@ -169,7 +169,7 @@ fn a_huge_length_at_any_position_does_not_overallocate() {
             for at in 12..request.len() - 4 {
                 let mut bytes = request.to_vec();
                 bytes[at..at + 4].copy_from_slice(&length);
-                let allocated = peak_allocation(|| decode_request(bytes.clone().into()));
+                let allocated = peak_allocation(|| decode_request(Bytes::from(bytes.clone())));
                 assert!(
                     allocated <= 2 * bytes.len() + allocation_limit(&bytes),
                     "{api:?} {version} at {at}: {allocated}"
@@ -178,7 +178,7 @@ fn a_huge_length_at_any_position_does_not_overallocate() {
             for at in 8..response.len() - 4 {
                 let mut bytes = response.to_vec();
                 bytes[at..at + 4].copy_from_slice(&length);
-                let allocated = peak_allocation(|| decode_response(api.key(), version, bytes.clone().into()));
+                let allocated = peak_allocation(|| decode_response(api.key(), version, Bytes::from(bytes.clone())));
                 assert!(
                     allocated <= 2 * bytes.len() + allocation_limit(&bytes),
                     "{api:?} {version} at {at}: {allocated}"

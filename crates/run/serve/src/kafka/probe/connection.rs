@@ -3,6 +3,7 @@
 use std::io::{self, Read, Write};
 use std::net::SocketAddr;
 
+use bytes::Bytes;
 use wire::kafka::{MAXIMUM_FRAME, Request, RequestHeader, Response, decode_response, encode_request};
 
 use crate::probe::connect;
@@ -30,6 +31,6 @@ pub(crate) fn call(socket: SocketAddr, request: &Request) -> io::Result<Response
     }
     frame.resize(4 + length, 0);
     stream.read_exact(&mut frame[4..])?;
-    let (_, response) = decode_response(api.key(), version, frame.into()).map_err(io::Error::other)?;
+    let (_, response) = decode_response(api.key(), version, Bytes::from(frame)).map_err(io::Error::other)?;
     Ok(response)
 }
