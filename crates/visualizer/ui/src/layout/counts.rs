@@ -101,7 +101,7 @@ pub(crate) fn describe_longest_wait(at: Instant, of: Option<Name>) -> Option<Str
     let channel = channel_of(&wait);
     Some(match wait_reason(at.model, at.state, at.time, service, &wait) {
         Some(reason) => format!("{service} waits to {} {channel}: {reason}", verb(&wait)),
-        None => format!("{service} waits to {} {channel}: no event says why", verb(&wait)),
+        None => format!("{service} waits to {} {channel}", verb(&wait)),
     })
 }
 

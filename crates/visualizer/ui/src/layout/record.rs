@@ -20,7 +20,7 @@ pub fn describe_fates(life: &Life) -> Vec<FateLabel> {
     if life.lost && !life.fates.is_empty() && life.fates.iter().all(|it| it.fate != Fate::Lost) {
         harms.push("lost: acknowledged, and no longer stored".to_owned());
     }
-    harms.extend(life.flow_failures.iter().map(|it| format!("flow {}: {}", it.flow, it.result)));
+    harms.extend(life.flow_failures.iter().map(ToString::to_string));
     harms.into_iter().map(|words| FateLabel { words, bad: true }).chain(describe_readers(life)).collect()
 }
 

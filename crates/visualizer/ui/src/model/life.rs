@@ -1,6 +1,7 @@
 //! The life of one record: every step from its producer to its readers, or to its loss. `kafka/life.rs` builds it.
 
 use judge::Fate;
+use queue_oracle::MessageHistory;
 use trace::{EventKind, JourneyMessage, JourneyRowKind, Name, Partition};
 
 use super::{LifeStep, Model, RecordId, text_of};
@@ -23,6 +24,12 @@ pub struct FlowFailure {
     pub flow: String,
     /// The result of the input, as its journey has it.
     pub result: String,
+}
+
+impl std::fmt::Display for FlowFailure {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "flow {}: {}", self.flow, self.result)
+    }
 }
 
 /// A record's history from its send to its readers or its loss, as far as the trace covers it.
@@ -54,6 +61,17 @@ impl Model {
                 _ => text.is_some_and(|text| has_id(&text.key, &message.id) || has_id(&text.value, &message.id)),
             }
         };
+        self.flow_failures(is_own)
+    }
+
+    /// The failed inputs of journeys that are this message of a queue.
+    pub(crate) fn flow_failures_of_message(&self, history: &MessageHistory) -> Vec<FlowFailure> {
+        self.flow_failures(|message| {
+            message.rows.first().is_some_and(|row| history.steps.iter().any(|step| step.event == row.event))
+        })
+    }
+
+    fn flow_failures(&self, is_own: impl Fn(&JourneyMessage) -> bool) -> Vec<FlowFailure> {
         let mut failures = Vec::new();
         for journey in self.journeys() {
             let own = journey.messages.iter().filter(|message| is_own(message));

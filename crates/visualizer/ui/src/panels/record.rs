@@ -6,7 +6,7 @@ use trace::EventKind;
 use crate::app::command::Command;
 use crate::app::fonts;
 use crate::app::layouts::{Pane, Preset};
-use crate::layout::{describe_fates, format_time};
+use crate::layout::{FateLabel, describe_fates, format_time};
 use crate::model::{Life, LifeEvent, MAX_RECORDS, RecordId, RecordSearch, text_of};
 use crate::panels::inspector::Entry;
 use crate::panels::overlays::{dialog, framed, keep_focus};
@@ -162,24 +162,21 @@ pub fn show_life(scene: &Scene, life: &Life, ui: &mut Ui, commands: &mut Vec<Com
             );
         }
     }
-    let fates = describe_fates(life);
-    let is_harmed = fates.iter().any(|fate| fate.bad);
-    for fate in &fates {
-        if is_harmed && !fate.bad {
-            // A tick would say that all is well with the record.
-            ui.label(&fate.words);
-        } else {
-            show_fate(scene, ui, &fate.words, fate.bad);
-        }
-    }
+    show_fates(scene, ui, &describe_fates(life));
     show_steps(scene, ui, &steps_of(life), commands);
 }
 
-/// Shows one outcome.
-pub fn show_fate(scene: &Scene, ui: &mut Ui, text: &str, is_bad: bool) {
-    let (sign, colour) =
-        if is_bad { ("\u{26a0}", scene.tokens.violation_text) } else { ("\u{2714}", scene.tokens.text) };
-    ui.label(RichText::new(format!("{sign} {text}")).color(colour).bold());
+/// Shows the outcomes of a record or a message.
+pub fn show_fates(scene: &Scene, ui: &mut Ui, fates: &[FateLabel]) {
+    let is_harmed = fates.iter().any(|fate| fate.bad);
+    for FateLabel { words, bad } in fates {
+        ui.label(match bad {
+            true => RichText::new(format!("\u{26a0} {words}")).color(scene.tokens.violation_text).bold(),
+            // A tick would say that all is well with the record.
+            false if is_harmed => RichText::new(words),
+            false => RichText::new(format!("\u{2714} {words}")).color(scene.tokens.text).bold(),
+        });
+    }
 }
 
 /// Lists the steps. A click goes to the time of one.

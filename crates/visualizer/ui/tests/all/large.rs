@@ -3,12 +3,14 @@
 use egui::vec2;
 use egui_kittest::Harness;
 use egui_kittest::kittest::{NodeT as _, Queryable as _};
-use visualizer_ui::app::App;
 use visualizer_ui::app::command::Command;
 use visualizer_ui::app::layouts::Preset;
+use visualizer_ui::app::view::ViewState;
+use visualizer_ui::app::{App, apply};
+use visualizer_ui::theme::Theme;
 
 use crate::queues::assert_shown;
-use crate::support::{go_to, has_label, new_trace, odradek, open_in, run, stored_trace};
+use crate::support::{go_to, has_label, model, new_trace, odradek, open_in, run, stored_trace};
 
 const SCENARIO: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/data/large.toml");
 
@@ -42,6 +44,15 @@ fn the_counts_are_those_of_show_and_two_clicks_lead_to_a_partition_that_refuses_
     let row = click_first(&mut harness, "listed: ");
     let partition = harness.state().view().unwrap().focus.partition.unwrap();
     assert!(row.contains(&format!("{partition}")) && row.contains("1 of 3"), "{row}");
+
+    // The panels of such a cluster follow the playback in steps.
+    let mut view = ViewState::open(model(&harness), Theme::Dark);
+    let (event, clock) = (view.focus.event, view.clock);
+    view.playing = true;
+    apply::tick(&mut view, model(&harness), 0.2);
+    assert!(view.clock > clock && view.focus.event == event);
+    apply::tick(&mut view, model(&harness), 0.2);
+    assert_eq!(view.focus.event, model(&harness).index_at(view.clock as u64));
 }
 
 #[test]

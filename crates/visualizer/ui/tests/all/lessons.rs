@@ -38,6 +38,18 @@ fn a_lesson_pauses_at_its_note_and_frames_its_subject() {
 
 #[test]
 #[ignore = "slow"]
+fn a_phone_shows_the_text_of_a_lesson_below_all_rows() {
+    let mut app = App::new(Settings::default(), Start::default());
+    app.show(stored_trace("basics"), None);
+    app.run(Command::Lesson(Some(4)));
+    let mut harness = harness(app);
+    harness.set_size(egui::vec2(390.0, 760.0));
+    wait_for_pause(&mut harness);
+    harness.snapshot("lesson-phone");
+}
+
+#[test]
+#[ignore = "slow"]
 fn clicks_alone_lead_from_the_gallery_through_each_lesson_and_its_experiment_to_mail() {
     let (runs, mut app) = (RunsFolder::new("lessons"), App::new(Settings::default(), Start::default()));
     app.run_with(real_program());

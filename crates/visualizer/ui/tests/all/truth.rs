@@ -147,6 +147,10 @@ fn unread_messages_are_shown_before_the_final_read_with_the_waits_of_the_result(
 #[test]
 #[ignore = "slow"]
 fn a_reader_that_waits_at_a_former_leader_says_so() {
+    let mut harness = open_in(stored_trace("quorum"), Preset::Watch);
+    go_to(&mut harness, "13.5s");
+    assert_shown(&harness, &["mailer-0 reads through broker-2, and broker-2 is cut off"]);
+
     let mut harness = open_in(Model::example(), Preset::Watch);
     go_to(&mut harness, "23s");
     assert_shown(&harness, &["mail-service-0 last read from broker-1, which still thinks that it leads"]);

@@ -7,6 +7,7 @@ use queue_oracle::{MessageStep, StepKind};
 use state::{ClusterState, QueueState};
 use trace::{DeadLetter, Name, QueueType, QuorumRole, RemovalReason, broker_name};
 
+use crate::layout::counts::is_read;
 use crate::layout::grouped;
 use crate::model::{Condition, Model, Severity, Wait, service_of};
 
@@ -91,7 +92,7 @@ pub(super) fn queue_row(state: &ClusterState, name: Name) -> Option<QueueRow> {
     Some(QueueRow::of(state, name, state.queueing.queues.get(&name).filter(is_reported)?))
 }
 
-/// The problem of a waiting service's own node, or else that of its queue.
+/// The problem of a waiting service's own node, or else that of its queue, or of the broker through which it reads.
 pub(in crate::layout) fn obstacle_of_wait(
     model: &Model,
     state: &ClusterState,
@@ -109,6 +110,12 @@ pub(in crate::layout) fn obstacle_of_wait(
     let has_leader_obstacle = channel.leader.is_none_or(|leader| state.obstacle_of_node(leader).is_some());
     if has_alarm || has_leader_obstacle || channel.has(Condition::BelowMinimum) {
         return Some(state.obstacle_of_queue(queue)?.words);
+    }
+    let consumers = state.queueing.queues.get(&queue).into_iter().flat_map(|it| it.consumers.values());
+    for consumer in consumers.filter(|it| is_read(wait) && service_of(it.client) == Some(service)) {
+        if let Some(obstacle) = state.obstacle_of_node(consumer.broker) {
+            return Some(format!("{} reads through {}, and {}", consumer.client, consumer.broker, obstacle.words));
+        }
     }
     None
 }

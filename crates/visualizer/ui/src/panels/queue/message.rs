@@ -5,9 +5,9 @@ use queue_oracle::MessageHistory;
 
 use crate::app::command::Command;
 use crate::app::fonts;
-use crate::layout::{Thing, View, format_time};
+use crate::layout::{FateLabel, Thing, View, format_time};
 use crate::model::{Model, text_of};
-use crate::panels::record::{Step, show_fate, show_steps};
+use crate::panels::record::{Step, show_fates, show_steps};
 use crate::panels::timeline::frame::Frame;
 use crate::panels::timeline::record::paint_steps;
 use crate::panels::{Scene, line};
@@ -22,7 +22,10 @@ fn steps(model: &Model, history: &MessageHistory) -> Vec<Step> {
 /// Shows the selected message's outcomes and steps.
 pub fn show_history(scene: &Scene, ui: &mut Ui, commands: &mut Vec<Command>) {
     let Some(history) = scene.view.message_history(scene.model) else { return };
-    history.outcomes.iter().for_each(|outcome| show_fate(scene, ui, &outcome.text, outcome.is_bad));
+    let failures = scene.model.flow_failures_of_message(&history);
+    let mut fates = Vec::from_iter(failures.iter().map(|failure| FateLabel { words: failure.to_string(), bad: true }));
+    fates.extend(history.outcomes.iter().map(|outcome| FateLabel { words: outcome.text.clone(), bad: outcome.is_bad }));
+    show_fates(scene, ui, &fates);
     show_steps(scene, ui, &steps(scene.model, &history), commands);
 }
 
