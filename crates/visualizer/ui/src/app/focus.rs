@@ -5,6 +5,7 @@ use trace::{EventKind, Name, Partition};
 
 use crate::layout::{Thing, partitions_by_need};
 use crate::model::{Channel, Model, queue_of};
+use crate::run::leader_of;
 
 /// The current event and selection.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -76,7 +77,7 @@ impl Focus {
 
     /// The selector for a new fault: the selected node, or else the leader of the selected queue.
     pub(crate) fn fault_target(self) -> Option<Name> {
-        self.node.or(self.queue.map(|queue| Name::new(&format!("leader({queue})"))))
+        self.node.or(self.queue.map(|queue| Name::new(&leader_of(queue.as_str()))))
     }
 
     /// Selects the subject of a violation: its queue, the offset at which the logs diverge, or the lost record.

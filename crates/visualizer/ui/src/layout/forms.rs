@@ -4,6 +4,7 @@ use plan::{Direction, Duration, Fallback, Keep, Kind, Plan, Scope, Setting, Syst
 use toml_edit::{DocumentMut, InlineTable, Value};
 
 use crate::run::draft::document::{CONFIG, Edit, KeyPath, Part, Section, sections};
+use crate::run::leader_of;
 use crate::run::timing::length_key;
 
 /// The table of faults.
@@ -110,7 +111,7 @@ fn choices(takes: Takes, plan: &Plan) -> Vec<String> {
         Takes::Selector => {
             let partitions =
                 plan.topics().iter().flat_map(|it| (0..it.partitions).map(move |index| format!("{}/{index}", it.name)));
-            let leaders = partitions.chain(queues()).take(MAX_LEADERS).map(|name| format!("leader({name})"));
+            let leaders = partitions.chain(queues()).take(MAX_LEADERS).map(|name| leader_of(&name));
             let roles = ["primary", "controller", "brokers", "other(brokers)", "clients"].map(str::to_owned);
             let roles =
                 roles.into_iter().chain(leaders).filter(|it| scenario::parse_selector(plan.system(), it).is_ok());

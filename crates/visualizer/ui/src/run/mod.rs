@@ -22,4 +22,4 @@ pub use job::{FinishedRun, Job, RunOptions, variants};
 pub use process::{Running, program};
 pub use scenarios::Scenarios;
 pub(crate) use scenarios::Variant;
-pub(crate) use template::{FaultExamples, Targets};
+pub(crate) use template::{FaultExamples, Targets, leader_of};

@@ -25,6 +25,11 @@ pub(crate) struct FaultExamples {
     pub can_slow_down: fn(&Consumer) -> bool,
 }
 
+/// The selector for the leader of a partition or a queue, whose name may have any sign.
+pub(crate) fn leader_of(name: &str) -> String {
+    format!("leader({})", plan::quote_name(name))
+}
+
 /// The names that an example uses.
 pub(crate) struct Targets {
     /// The selected node, or else the leader of the selected partition or queue.
@@ -48,8 +53,7 @@ impl Targets {
         let chosen = (examples.partition)(plan, partition);
         let partition = chosen.map(|(partition, _)| partition);
         let leader = (examples.leader)(partition);
-        let is_queue_leader =
-            |node: &str| plan.queueing().queues.iter().any(|it| node == format!("leader({})", it.name));
+        let is_queue_leader = |node: &str| plan.queueing().queues.iter().any(|it| node == leader_of(&it.name));
         let node = node.map(|node| node.to_string()).filter(|it| plan.nodes().contains(it) || is_queue_leader(it));
         let server = node.clone().filter(|node| !is_client(plan, node) && plan.stub(node).is_none()).unwrap_or(leader);
         let selected_client = node.clone().filter(|node| is_client(plan, node));
@@ -79,7 +83,7 @@ impl Targets {
             _ => &self.node,
         };
         let topic = self.partition.rsplit_once('/').map_or("", |(topic, _)| topic);
-        let quoted = |text: &str| format!("\"{text}\"");
+        let quoted = |text: &str| toml_edit::Value::from(text).to_string();
         let mut text = format!("kind = \"{}\"\n", form.name);
         let is_wanted = |name: &str| matches!(name, "for" | "down" | "jump");
         for parameter in form.parameters.iter().filter(|parameter| parameter.required || is_wanted(parameter.name)) {
@@ -149,6 +153,16 @@ mod tests {
             }
         }
         assert!(problems.is_empty(), "{}", problems.join("\n"));
+    }
+
+    #[test]
+    fn the_example_for_a_queue_with_quotes_and_spaces_in_its_name_is_valid() {
+        let name = r#"it's "mail" (eu)"#;
+        let text = include_str!("new/rabbitmq.toml").replace("\"orders\"", &toml_edit::Value::from(name).to_string());
+        let plan = scenario::Scenario::parse("new", &text, &Default::default()).unwrap().resolve(1, None).unwrap();
+        let fault = Targets::of(&plan, Some(Name::new(&leader_of(name))), None).template(FaultType::Crash.form());
+        let forked = scenario::parse_plan("plan", &format!("{}\n[[fault]]\nat = \"1s\"\n{fault}", plan.to_toml()));
+        assert_eq!(*forked.unwrap().faults[0].kind.selectors().0, plan::Selector::QueueLeader(name.to_owned()));
     }
 
     #[test]
