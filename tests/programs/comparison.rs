@@ -137,6 +137,8 @@ fn a_table_prints_the_finding_for_odd_inputs_once_and_stores_its_input_with_the_
     let script = Script::new("odd-table", &crashes, &format!("{SCENARIO}odd_inputs = true\n"));
     let table = script.run_with(&["sweep", "s.toml", "--crash-points", "--quick"]);
     table.assert_ends(1, &["STUCK The service app crashes again after each restart", "(shop-0:4)", "fix:"]);
+    table.assert_ends(1, &["checks without a fault: odd-inputs STUCK", "(no fault, new)"]);
+    assert!(!table.text.contains("\n  odd inputs"), "{}", table.text);
     assert_eq!(table.text.matches("is in a crash loop").count(), 1, "{}", table.text);
     let verdict = std::fs::read(script.path("service/runs/crash-points/s/1-odd-inputs/verdict.json")).unwrap();
     let verdict: serde_json::Value = serde_json::from_slice(&verdict).unwrap();
@@ -151,13 +153,34 @@ fn a_check_without_faults_is_selected_repeated_and_accepted_without_any_crash_po
     let sweep =
         |more: &[&str]| script.run_with(&[&["sweep", "s.toml", "--crash-points", "--jobs", "1"], more].concat());
     sweep(&["--check", "many-inputs"]).assert_ends(1, &["INCOMPLETE", "needs `max_growth`"]);
-    sweep(&["--check", "odd-inputs"]).assert_ends(1, &["1 new finding", "(shop-0:4)"]);
+    sweep(&["--check", "odd-inputs"])
+        .assert_ends(1, &["1 new finding; the check odd-inputs fails (STUCK)", "(shop-0:4)"]);
     sweep(&["--failed", "--set", "service.app.env.FIXED='yes'"])
         .assert_ends(0, &["PASS: the flows hold with odd inputs, 1 fixed"]);
     sweep(&["--check", "odd-inputs"]).assert_ends(1, &["1 new finding"]);
     script.run_with(&["accept", "--all", "--reason", "Only our producers write here"]).assert_ends(0, &["accepted"]);
     assert!(!script.path("service/runs/accept").exists());
     sweep(&["--check", "odd-inputs"]).assert_ends(0, &["no new finding"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_race_is_the_finding_of_its_own_check_and_leaves_the_crash_points_their_verdict() {
+    let hook = "[[ -z $FIXED && $last == $EPOCHSECONDS ]] && fee=0; last=$EPOCHSECONDS";
+    let scenario = format!("{SCENARIO}reference = {{ inputs = 3, except_words = [] }}\n");
+    let script = Script::new("race-alone", &service(hook), &scenario);
+    let sweep =
+        |more: &[&str]| script.run_with(&[&["sweep", "s.toml", "--crash-points", "--jobs", "1"], more].concat());
+    sweep(&["--check", "races"])
+        .assert_ends(1, &["the check races fails (DIFFERS)", "has `0` in `fee` instead of `5`"]);
+    sweep(&["--failed", "--set", "service.app.env.FIXED='yes'"])
+        .assert_ends(0, &["PASS: the flows hold with overlapping inputs, 1 fixed"]);
+    sweep(&["--check", "races"]).assert_ends(1, &["1 new finding"]);
+    script.run_with(&["accept", "--all", "--reason", "A ticket"]).assert_ends(0, &["accepted"]);
+    assert!(!script.path("service/runs/accept").exists());
+    let phrases =
+        ["races known", "not tried: flow/differs/request-to-payments under faults", "at 1 selected crash point"];
+    sweep(&["--failure", "kill-after", "--step", "POST"]).assert_ends(0, &phrases);
 }
 
 #[test]
@@ -170,7 +193,7 @@ fn a_service_that_keeps_a_connection_or_a_process_for_each_input_exceeds_its_gro
 }
 
 #[test]
-fn with_short_reads_a_large_frame_arrives_in_segments() {
+fn with_short_reads_a_large_frame_arrives_in_pieces() {
     let script = "exec 3<>/dev/tcp/localhost/61613
         printf 'CONNECT\\naccept-version:1.2\\n\\n\\0SUBSCRIBE\\nid:1\\ndestination:/queue/orders\\n\\n\\0' >&3
         dd bs=65536 of=/dev/null count=12 <&3 2>&1 | grep -o '^[0-9]* bytes'; sleep 999";
@@ -183,6 +206,18 @@ fn with_short_reads_a_large_frame_arrives_in_segments() {
     };
     assert!(bytes_in_twelve_reads("") > 90_000);
     assert!(bytes_in_twelve_reads("network.short_reads = true") < 45_000);
+}
+
+#[test]
+#[ignore = "slow"]
+fn with_short_reads_a_client_that_takes_a_read_for_a_frame_fails_and_one_that_buffers_passes() {
+    let scenario = format!("network.short_reads = true\n{}", SCENARIO.replace("1/s", "10/s"));
+    let one_read = "frame=$(dd bs=65536 count=1 status=none <&3 | tr -d '\\0')";
+    let naive = service("").replace("read -r -d '' frame <&3", one_read);
+    run("short-reads-whole", &naive, &scenario.replace("short_reads = true", "short_reads = false"))
+        .assert_ends(0, &[]);
+    run("short-reads-naive", &naive, &scenario).assert_ends(1, &["no output"]);
+    run("short-reads-buffered", &service(""), &scenario).assert_ends(0, &["PASS"]);
 }
 
 #[test]

@@ -43,10 +43,21 @@ pub struct Difference {
 ///
 /// An input without any effect is left to the flows.
 pub fn compare(reference: &Effects, run: &Effects, settings: &Reference) -> Compared {
+    compare_with_first(reference.inputs.len(), reference, run, settings)
+}
+
+/// Compares the later inputs of a run with its earlier ones, as if those were a reference with these settings.
+pub fn compare_with_itself(run: &Effects, settings: &Reference) -> Compared {
+    let sources: BTreeSet<&String> = run.inputs.iter().map(|input| &input.source).collect();
+    compare_with_first(run.inputs.len().min(settings.inputs as usize * sources.len()), run, run, settings)
+}
+
+/// Only the first `count` inputs of the reference can be the equal of another.
+fn compare_with_first(count: usize, reference: &Effects, run: &Effects, settings: &Reference) -> Compared {
     let rules = Rules::new(reference, settings);
     let expected = rules.assign(reference);
     let found = rules.assign(run);
-    let classes: Vec<_> = (0..reference.inputs.len()).map(|input| rules.class_of(reference, input)).collect();
+    let classes: Vec<_> = (0..count).map(|input| rules.class_of(reference, input)).collect();
     let is_unread =
         |place: &str| run.unread.iter().chain(&reference.unread).any(|label| place.starts_with(label.as_str()));
     let places =
@@ -73,20 +84,20 @@ pub fn compare(reference: &Effects, run: &Effects, settings: &Reference) -> Comp
         let id = rules.id_of(run, input).map(|(name, value)| (name.clone(), value.clone())).unwrap_or_default();
         for place in BTreeSet::from_iter(wanted.items.keys().chain(effects.items.keys()).copied()) {
             let is_shared = wanted.shared_places.contains(place) || effects.shared_places.contains(place);
-            let is_consumed = run.places.get(place).is_some_and(|place| place.is_consumed);
-            // Programs write to such a topic or queue only after a failure, and have read everything.
-            let has_only_retries = is_consumed && !reference.places.contains_key(place);
+            let items = items_at(effects, place);
+            let is_consumed = !items.is_empty() && items.iter().all(|item| item.is_finished);
+            // Inputs get to such a topic or queue only after a failure, and this one has been read again. Other traffic may be there too.
+            let has_only_retries = is_consumed && !compared.places.contains(place);
             if is_shared || has_only_retries || is_unread(place) || !rules.compares_place(place) {
                 continue;
             }
             let kind = run.places.get(place).or(reference.places.get(place)).expect("one run has the place").kind;
             let matcher = Matcher { kind, may_lack_id: rules.has_returned_ids(&run.inputs[input].source), is_consumed };
-            for change in matcher.changes(items_at(wanted, place), items_at(effects, place)) {
-                let place = place.to_owned();
+            for change in matcher.changes(items_at(wanted, place), items) {
                 compared.differences.push(Difference {
                     input,
                     id: id.clone(),
-                    place,
+                    place: place.to_owned(),
                     is_in_rows: kind == Kind::Rows,
                     change,
                 });

@@ -14,11 +14,12 @@ use strings::counted;
 
 use crate::document::Document;
 use crate::links::{Link, links};
-use crate::probes::Varying;
 use crate::queries::{self, Table};
 use crate::replicas::Replica;
+use crate::stop::Stop;
 use crate::values::{self, Rule, Value};
-use crate::way::{Stop, Way};
+use crate::varying::Varying;
+use crate::way::Way;
 use crate::{RunResult, counters, destinations, names};
 
 /// The reasons why checks are left out, by the label of their place or field.
@@ -32,7 +33,7 @@ pub struct Observations<'a> {
     /// The ways at the end of a longer run.
     pub later: &'a [Way<'a>],
     /// The run with aborted requests, if a link rests on a counter.
-    pub aborted: Option<&'a Inventory>,
+    pub aborted: &'a Option<Inventory>,
     pub varying: &'a Varying,
     pub replicas: &'a [Replica<'a>],
     /// The places that hold no result, each with its kind, such as `a cache`.
@@ -95,7 +96,7 @@ impl<'a> Observations<'a> {
     fn checks(&self, way: &'a Way<'a>, rejected: &Rejected) -> Vec<Check<'a>> {
         let is_usable = |link: &Link<'_>| {
             !rejected.contains_key(&link.ends[1].0.label)
-                && !self.aborted.is_some_and(|it| counters::have_diverged(link, it))
+                && !self.aborted.as_ref().is_some_and(|it| counters::have_diverged(link, it))
         };
         let with_values = |mut link: Link<'a>| {
             let label = &link.ends[1].0.label;
@@ -224,9 +225,8 @@ impl<'a> Checks<'a> {
                 FlowEnd::Messages(place.name.clone())
             }
             Some(table) => {
-                let fields =
-                    all.iter().flatten().flat_map(read_fields).filter(|(it, _)| std::ptr::eq(it.place, *place));
-                let totals = way.totals.iter().filter(|total| std::ptr::eq(way.stops[total.from].place, *place));
+                let fields = all.iter().flatten().flat_map(read_fields).filter(|(it, _)| it.place == *place);
+                let totals = way.totals.iter().filter(|total| way.stops[total.from].place == *place);
                 let of_totals =
                     totals.flat_map(|total| total.key.iter().map(|(key, _)| *key).chain(total.formula.source()));
                 let query = table.select(&fields.map(|(_, field)| field).chain(of_totals).collect());
