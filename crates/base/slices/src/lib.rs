@@ -7,28 +7,36 @@ use bytes::{Buf, BufMut, Bytes};
 /// A sequence of bytes in shared slices. As a [`Buf`], it copies only what is read across the end of a slice.
 #[derive(Clone, Debug, Default)]
 pub struct Slices {
-    /// Empty only if `rest` is.
+    /// Empty only if there is no rest.
     first: Bytes,
-    /// None of these slices is empty.
-    rest: VecDeque<Bytes>,
-    rest_length: usize,
+    /// Boxed, since nearly every frame has one slice and is moved several times.
+    rest: Option<Box<Rest>>,
+}
+
+/// At least one slice, and none that is empty.
+#[derive(Clone, Debug, Default)]
+struct Rest {
+    slices: VecDeque<Bytes>,
+    length: usize,
 }
 
 impl From<Bytes> for Slices {
     #[inline]
     fn from(first: Bytes) -> Slices {
-        Slices { first, rest: VecDeque::new(), rest_length: 0 }
+        Slices { first, rest: None }
     }
 }
 
 impl Slices {
     /// Appends a slice.
+    #[inline]
     pub fn push(&mut self, slice: Bytes) {
         if self.first.is_empty() {
             self.first = slice;
         } else if !slice.is_empty() {
-            self.rest_length += slice.len();
-            self.rest.push_back(slice);
+            let rest = self.rest.get_or_insert_default();
+            rest.length += slice.len();
+            rest.slices.push_back(slice);
         }
     }
 
@@ -39,29 +47,28 @@ impl Slices {
         }
         let second = std::mem::replace(&mut self.first, slice);
         if !second.is_empty() {
-            self.rest_length += second.len();
-            self.rest.push_front(second);
+            let rest = self.rest.get_or_insert_default();
+            rest.length += second.len();
+            rest.slices.push_front(second);
         }
     }
 
     /// Removes the first slice, which is empty only if no bytes remain.
     #[inline]
     pub fn pop_front(&mut self) -> Bytes {
-        let second = self.rest.pop_front().unwrap_or_default();
-        self.rest_length -= second.len();
+        let Some(rest) = &mut self.rest else { return std::mem::take(&mut self.first) };
+        let second = rest.slices.pop_front().expect("a rest has a slice");
+        rest.length -= second.len();
+        if rest.slices.is_empty() {
+            self.rest = None;
+        }
         std::mem::replace(&mut self.first, second)
     }
 
-    /// Whether all bytes are in one slice.
-    #[inline]
-    pub fn is_contiguous(&self) -> bool {
-        self.rest.is_empty()
-    }
-
-    /// Returns all bytes, which are copied unless they are contiguous.
+    /// Returns all bytes, which are copied unless they are in one slice.
     #[inline]
     pub fn join(mut self) -> Bytes {
-        if self.is_contiguous() {
+        if self.rest.is_none() {
             return self.first;
         }
         self.copy_to_bytes(self.remaining())
@@ -71,7 +78,7 @@ impl Slices {
 impl Buf for Slices {
     #[inline]
     fn remaining(&self) -> usize {
-        self.first.len() + self.rest_length
+        self.first.len() + self.rest.as_ref().map_or(0, |rest| rest.length)
     }
 
     #[inline]
@@ -81,7 +88,7 @@ impl Buf for Slices {
 
     #[inline]
     fn advance(&mut self, mut count: usize) {
-        while count >= self.first.len() && !self.is_contiguous() {
+        while count >= self.first.len() && self.rest.is_some() {
             count -= self.pop_front().len();
         }
         self.first.advance(count);
