@@ -31,13 +31,16 @@ pub(super) fn controller(history: &[Step<Controller>], was_race: bool) -> Option
     if before == after {
         return None;
     }
-    let Some((_, epoch)) = after else { return Some(format!("controller {} resigned", id(before))) };
+    // "quorum leader controller-2" would read as a mistake.
+    let is_own_node = before.iter().chain(after).any(|(name, _)| broker_id(*name).is_none());
+    let role = if is_own_node { "quorum leader" } else { "controller" };
+    let Some((_, epoch)) = after else { return Some(format!("{role} {} resigned", id(before))) };
     let epochs = before.map_or(format!("epoch {epoch}"), |(_, old)| format!("epoch {old} -> {epoch}"));
     let elections = history[1..].iter().filter(|step| step.value.is_some()).count();
     Some(match (was_race, elections) {
-        (true, 2..) => format!("controller {} -> another, more than once", id(before)),
-        (true, _) => format!("controller {} -> another, {epochs}", id(before)),
-        (false, _) => format!("controller {} -> {}, {epochs}", id(before), id(after)),
+        (true, 2..) => format!("{role} {} -> another, more than once", id(before)),
+        (true, _) => format!("{role} {} -> another, {epochs}", id(before)),
+        (false, _) => format!("{role} {} -> {}, {epochs}", id(before), id(after)),
     })
 }
 
