@@ -11,6 +11,9 @@ use crate::fate::{Anomaly, Case};
 use crate::history::{FaultSpan, Stop};
 use crate::item::{Item, Location, Progress, Stamp};
 
+const STARTS_AT_END: &str =
+    "A group without a committed offset starts at the end unless auto.offset.reset is `earliest`";
+
 /// `which` names the case among the others, as `The first` does.
 pub fn without_output(description: &Description<'_>, case: &Case<'_>, which: &str) -> Detail {
     let is_unfinished = case.anomaly == Anomaly::Unfinished;
@@ -66,6 +69,9 @@ fn reason(description: &Description<'_>, case: &Case<'_>) -> Detail {
     match input.progress {
         Progress::Done(commit) => finished_without_output(description, input, commit),
         Progress::Skipped(commit) => skipped(description, input, commit),
+        Progress::Unread => {
+            Detail::new(format!("{service} never fetched it, and went on at a later offset. {STARTS_AT_END}"), &[])
+        }
         Progress::Removed(reason, dead_letter, removal) => {
             let removed = if dead_letter == DeadLetter::No { "dropped" } else { "dead-lettered" };
             let holder = if input.location.is_record() { "share group" } else { "queue" };
@@ -123,7 +129,7 @@ fn skipped(description: &Description<'_>, input: &Item, commit: Stamp) -> Detail
     let advice = if description.inputs().any(was_committed_earlier) {
         "The group had a committed offset in this partition, and the client did not resume there"
     } else {
-        "A group without a committed offset starts at the end unless auto.offset.reset is `earliest`"
+        STARTS_AT_END
     };
     let service = &description.service;
     Detail::new(format!("{service} never fetched it, and committed a later offset at {commit}. {advice}"), &[commit])

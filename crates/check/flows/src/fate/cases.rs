@@ -1,9 +1,11 @@
 //! Finds the inputs without an output and the outputs too many, from the counts of each id.
 
+use std::collections::BTreeMap;
+
 use trace::{DeadLetter, RemovalReason};
 
 use super::anomaly::{Anomaly, Case};
-use crate::item::{Item, Progress};
+use crate::item::{Item, Location, Progress};
 use crate::matching::{Comparison, Group};
 
 /// A service may take this long between a commit and its output, or between two outputs, in nanoseconds.
@@ -13,6 +15,7 @@ const WORK_TIME: u64 = 2_000_000_000;
 /// of the last sign of work besides the items.
 pub fn find_cases<'a>(comparison: &Comparison<'a>, end: u64, last_work: Option<u64>) -> Vec<Case<'a>> {
     let is_in_work = is_in_work(comparison, end, last_work);
+    let is_passed_over = is_passed_over(comparison);
     let mut cases = Vec::new();
     for (id, group) in &comparison.groups {
         let case = |anomaly, item| Case::new(anomaly, id, item);
@@ -29,7 +32,10 @@ pub fn find_cases<'a>(comparison: &Comparison<'a>, end: u64, last_work: Option<u
             cases
                 .push(Case { is_stored: group.deviation.is_some() && first.location.is_row(), ..case(anomaly, first) });
         }
-        cases.extend(inputs.into_iter().map(|input| case(explain(input, is_in_work(input)), input)));
+        for input in inputs {
+            let anomaly = if is_passed_over(input) { Anomaly::Skipped } else { explain(input, is_in_work(input)) };
+            cases.push(case(anomaly, input));
+        }
     }
     cases
 }
@@ -59,6 +65,24 @@ fn is_in_work(comparison: &Comparison<'_>, end: u64, last_work: Option<u64>) -> 
             Progress::Unknown if input.location.has_time() && is_recent(input.stored.at) => true,
             _ => is_busy && !is_overtaken,
         }
+    }
+}
+
+/// Decides whether no service has fetched a record although a later one of its partition has its output.
+fn is_passed_over(comparison: &Comparison<'_>) -> impl Fn(&Item) -> bool {
+    let mut highest = BTreeMap::new();
+    let with_output = comparison.groups.values().filter(|group| !group.outputs.is_empty());
+    for input in with_output.flat_map(|group| group.required()).filter(|input| input.progress != Progress::Unread) {
+        if let Location::Record(partition, offset) = input.location {
+            let highest = highest.entry(partition).or_insert(offset);
+            *highest = offset.max(*highest);
+        }
+    }
+    move |input| match (input.progress, input.location) {
+        (Progress::Unread, Location::Record(partition, offset)) => {
+            highest.get(&partition).is_some_and(|highest| offset < *highest)
+        }
+        _ => false,
     }
 }
 

@@ -179,6 +179,16 @@ fn an_input_that_the_service_had_not_reached_is_unfinished_and_not_missing() {
 }
 
 #[test]
+fn an_unread_record_is_skipped_once_a_later_one_of_its_partition_has_its_output() {
+    let beside =
+        |other| example(Times::AtLeastOnce, &[input("a", 20, Progress::Unread), other], &[output("b", 99)]).anomalies();
+    assert_eq!(beside(input("b", 30, Progress::Unknown)), ["skipped"]);
+    assert_eq!(beside(input("b", 10, Progress::Unknown)), ["unfinished"]);
+    let location = Location::Record(Partition::new("orders", 1), 30);
+    assert_eq!(beside(Item { location, ..input("b", 30, Progress::Unknown) }), ["unfinished"]);
+}
+
+#[test]
 fn inputs_that_the_broker_removed_have_signatures_of_their_own() {
     let inputs = [
         input("a", 10, Progress::Removed(RemovalReason::Rejected, DeadLetter::AtMostOnce, stamp(11))),
