@@ -4,9 +4,11 @@
 #
 #     cargo build --release && cargo build --release -p odradek-visualizer
 #     docs/pictures/flaws/pictures.sh [scenarios/flaws/NAME.toml ...]
+#
+# PROGRAMS names another folder with both programs.
 set -eu
 cd "$(dirname "$0")/../../.."
-programs=${CARGO_TARGET_DIR:-target}/release
+programs=${PROGRAMS:-${CARGO_TARGET_DIR:-target}/release}
 [ $# -gt 0 ] || set -- scenarios/flaws/*.toml
 runs=$(mktemp -d)
 trap 'rm -rf "$runs"' EXIT
