@@ -1,11 +1,12 @@
 //! Part of `quorum` (O22): checks that all replicas of the metadata log agree on its committed records.
 //!
-//! - Each epoch has one leader, and a new leader has all committed records.
+//! - Each epoch has one leader, and a new leader has all records that were committed in earlier epochs.
 //! - Every replica commits the same records at the same offsets, in order, and keeps them.
 //! - A snapshot has exactly the metadata of the committed records before its end.
 //!
 //! Sources: Raft's Election Safety, Leader Completeness and State Machine Safety; KIP-595, KIP-630.
-//! Legal: a deposed leader that keeps appending records that are never committed. A voter that loses its disk forgets
+//! Legal: a deposed leader that keeps appending records that are never committed, and a candidate that counts its
+//! votes only after a later epoch has begun. A voter that loses its disk forgets
 //! votes and records, which Raft forbids. Until a majority commits in a later epoch, the replicas may then diverge.
 
 use judge::{Findings, ViolationDraft};
@@ -40,6 +41,8 @@ pub(super) struct MetadataLogs {
     replicas: Map<Name, MetadataReplica>,
     /// The batches that any replica has committed, each with the first event that committed it.
     committed: Map<i64, (Batch, EventId)>,
+    /// By epoch, the highest offset below which a replica in that epoch has committed.
+    committed_in_epoch: Map<i32, i64>,
     /// The highest offset below which any replica has committed.
     pub high_watermark: i64,
     /// The hash of the metadata at each offset at which a replica took a snapshot.
@@ -159,7 +162,9 @@ impl MetadataLogs {
             self.raise(ViolationDraft::at(event, None, "two-leaders", summary).with_evidence([first]), findings);
         }
         let replica = self.replicas.entry(node).or_default();
-        let missing = self.committed.iter().find(|(offset, (batch, _))| replica.batches.get(offset) != Some(batch));
+        let end = self.committed_in_epoch.range(..=epoch).map(|(_, end)| *end).max().unwrap_or(0);
+        let missing =
+            self.committed.range(..end).find(|(offset, (batch, _))| replica.batches.get(offset) != Some(batch));
         if let Some((offset, (_, proof))) = missing {
             let summary =
                 format!("{node} leads metadata epoch {epoch} without the record at {offset}, which is committed");
@@ -190,6 +195,8 @@ impl MetadataLogs {
         if to > self.high_watermark && epoch > self.forgotten_epoch && !self.has_diverged {
             self.forgetful.clear();
         }
+        let end = self.committed_in_epoch.entry(epoch).or_default();
+        *end = to.max(*end);
         self.high_watermark = self.high_watermark.max(to);
     }
 

@@ -26,6 +26,18 @@ fn new_leader_without_a_committed_record_is_reported() {
 }
 
 #[test]
+fn late_leader_of_a_past_epoch_needs_only_the_records_that_were_committed_before_it() {
+    let overtaken = || {
+        let mut run = new_run();
+        run.become_quorum_leader(1, 3).append_metadata(1, 1, 3, 8).commit_metadata_in(1, 2, 3);
+        run
+    };
+    overtaken().become_quorum_leader(2, 2).assert_passes();
+    overtaken().become_quorum_leader(3, 2).assert_violations(&["leader-lacks-committed"]);
+    overtaken().become_quorum_leader(2, 4).assert_violations(&["leader-lacks-committed"]);
+}
+
+#[test]
 fn snapshot_covers_the_committed_records_before_its_offset() {
     new_run().load_snapshot(3, 1).become_quorum_leader(3, 2).assert_passes();
     new_run().load_snapshot(3, 0).become_quorum_leader(3, 2).assert_violations(&["leader-lacks-committed"]);
