@@ -160,11 +160,13 @@ impl World {
     }
 
     /// The batch that any replica is known to have at `offset`.
+    /// A deposed leader may still have another batch there, so that of the latest leader epoch counts.
     pub fn batch_at(&self, partition: Partition, offset: i64) -> Option<Batch> {
-        self.partition(partition)?.replicas.iter().find_map(|replica| match replica.log.at(offset) {
+        let batches = self.partition(partition)?.replicas.iter().filter_map(|replica| match replica.log.at(offset) {
             BatchLookup::Batch(batch) => Some(*batch),
             _ => None,
-        })
+        });
+        batches.max_by_key(|batch| batch.epoch)
     }
 
     /// The offset at which the leader that wrote `offset` had begun to replicate, if that was after a full truncation. That
