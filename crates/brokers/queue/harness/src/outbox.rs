@@ -10,7 +10,8 @@ use trace::{EventId, PublishFailure};
 const CAPACITY: usize = 100_000;
 /// The time before a nacked message is published again.
 const RETRY_BACKOFF: Duration = Duration::from_secs(1);
-/// The highest rate at which nacked messages are published again, as a multiple of the producer's rate.
+/// The highest rate at which nacked messages are published again, as a multiple of the producer's rate. A confirmed
+/// retry lets the next one follow at once, so a burst does not wait for this rate when the broker has room again.
 const RETRY_RATE_FACTOR: u32 = 10;
 
 /// One attempt to publish a message.
@@ -49,8 +50,8 @@ pub struct Outbox {
     ready: BTreeMap<u64, Attempt>,
     /// Nacked messages, each with the end of its back-off.
     delayed: VecDeque<(Time, Attempt)>,
-    /// The end of the latest back-off.
-    last_retry: Time,
+    /// The time before which `retry_interval` permits no further retry.
+    paused_until: Time,
     /// Published messages, by their sequence number on the channel.
     unconfirmed: BTreeMap<u64, Unconfirmed>,
 }
@@ -64,7 +65,7 @@ impl Outbox {
             retry_interval: (interval / RETRY_RATE_FACTOR).min(RETRY_BACKOFF),
             ready: BTreeMap::new(),
             delayed: VecDeque::new(),
-            last_retry: Time::ZERO,
+            paused_until: Time::ZERO,
             unconfirmed: BTreeMap::new(),
         }
     }
@@ -93,16 +94,19 @@ impl Outbox {
     /// Removes the next message to publish.
     #[inline]
     pub fn take_next(&mut self, now: Time) -> Option<Attempt> {
-        while let Some((_, attempt)) = self.delayed.pop_front_if(|(due, _)| *due <= now) {
+        while let due = self.next_retry()
+            && let Some((_, attempt)) = self.delayed.pop_front_if(|_| due <= now)
+        {
+            self.paused_until = due + self.retry_interval;
             self.ready.insert(attempt.number, attempt);
         }
         self.ready.pop_first().map(|(_, attempt)| attempt)
     }
 
-    /// The time at which the next back-off ends.
+    /// The time of the next retry.
     #[inline]
     pub fn next_retry(&self) -> Time {
-        self.delayed.front().map_or(Time::NEVER, |(due, _)| *due)
+        self.delayed.front().map_or(Time::NEVER, |(due, _)| self.paused_until.max(*due))
     }
 
     /// Expects a confirm with this sequence number for the attempt.
@@ -137,8 +141,9 @@ impl Outbox {
             };
             let will_retry = self.resends_nacked && !is_ack;
             if will_retry {
-                self.last_retry = (now + RETRY_BACKOFF).max(self.last_retry + self.retry_interval);
-                self.delayed.push_back((self.last_retry, attempt.next(cause)));
+                self.delayed.push_back((now + RETRY_BACKOFF, attempt.next(cause)));
+            } else if is_ack && attempt.earlier > 0 {
+                self.paused_until = self.paused_until.min(now);
             }
             completions.push(Completion { number: attempt.number, failure, will_retry });
         }
@@ -202,6 +207,18 @@ mod tests {
         assert_eq!((take_all(&mut outbox, 999), outbox.next_retry()), (vec![], Time::from_millis(1000)));
         assert_eq!(take_all(&mut outbox, 1010), [(0, 1), (1, 1)]);
         assert_eq!(take_all(&mut outbox, 1020), [(2, 1)]);
+    }
+
+    #[test]
+    fn a_confirmed_retry_lets_one_more_follow_at_once_and_a_nacked_one_does_not() {
+        for (is_ack, released) in [(true, vec![(1, 1)]), (false, vec![])] {
+            let mut outbox = published(true, 3);
+            outbox.on_confirm(3, true, false, Time::ZERO, ROOT);
+            let retry = outbox.take_next(Time::from_millis(1000)).unwrap();
+            outbox.on_published(4, retry);
+            outbox.on_confirm(4, false, is_ack, Time::from_millis(1002), ROOT);
+            assert_eq!(take_all(&mut outbox, 1002), released);
+        }
     }
 
     #[test]
