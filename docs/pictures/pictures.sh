@@ -53,4 +53,4 @@ investigate queues.png --at 30s --focus shop-0:200
 run activemq/amqp-or-jms --variant jms
 investigate activemq.png --at 12s --focus shop-0:33
 run flaws/fast-failover-divergence
-draw logs.png --at violation:1 --focus orders/0:657 --layout log --theme light --size 1200x640
+draw logs.png --at violation:1 --focus orders/0 --layout log --theme light --size 1200x640

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Draws docs/pictures/flaws/NAME.png for every scenario in scenarios/flaws, or for those named: what the visualizer shows where the
+# Draws docs/pictures/flaws/NAME.png anew, or for the named scenarios: what the visualizer shows where the
 # run's first violation was committed. The same scenario gives the same bytes.
 #
 #     cargo build --release && cargo build --release -p odradek-visualizer
@@ -9,14 +9,15 @@
 set -eu
 cd "$(dirname "$0")/../../.."
 programs=${PROGRAMS:-${CARGO_TARGET_DIR:-target}/release}
-[ $# -gt 0 ] || set -- scenarios/flaws/*.toml
+[ $# -gt 0 ] || set -- docs/pictures/flaws/*.png
 runs=$(mktemp -d)
 trap 'rm -rf "$runs"' EXIT
-for scenario in "$@"; do
-    name=$(basename "$scenario" .toml)
-    "$programs/odradek" run "$scenario" --out "$runs/$name" >"$runs/story"
-    # The words behind the trace: --at violation:1 --focus orders/0
-    look=$(sed -n 's/^look:.*trace\.jsonl\.zst//p' "$runs/story")
+for file in "$@"; do
+    name=$(basename "${file%.*}")
+    "$programs/odradek" run "scenarios/flaws/$name.toml" --verbose --out "$runs/$name" >"$runs/story"
+    # For example: --at violation:1 --focus orders/0
+    look=$(sed -n 's/^look:.* --at /--at /p' "$runs/story")
+    [ -n "$look" ] || { echo "error: the run of $name names no moment to look at" >&2 && exit 1; }
     # shellcheck disable=SC2086 # these are several words
     "$programs/odradek-visualizer" render "$runs/$name" $look \
         --layout log --theme light --size 1200x640 --out "docs/pictures/flaws/$name.png"
