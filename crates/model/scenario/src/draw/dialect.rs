@@ -48,5 +48,7 @@ fn draw_majorities(plan: &Plan, stream: &mut Stream) -> Vec<String> {
         }
     }
     names.sort();
+    // A node with both roles may be in both majorities.
+    names.dedup();
     names
 }
