@@ -1,5 +1,5 @@
 #!/bin/sh
-# Draws the pictures of README.md, the manual and crates/visualizer/SYMBOLS.md. lesson.png and report.png come from
+# Draws the pictures of README.md, the manual and crates/visualizer/SYMBOLS.md. report.png comes from
 # tests/external/browser/run; those of the flaws are drawn by docs/pictures/flaws/pictures.sh.
 #
 #     cargo build --release && cargo build --release -p odradek-visualizer
@@ -45,6 +45,7 @@ run acks-one-loses
 investigate investigate.png --at violation:1 --focus orders/0 --theme light
 investigate record.png --at violation:1 --focus orders/0:283
 cp crates/visualizer/ui/tests/snapshots/editor-dark.png docs/pictures/editor.png
+cp crates/visualizer/ui/tests/snapshots/lesson-dark.png docs/pictures/lesson.png
 run rebalance-storm --variant eager
 draw rebalance-storm.png --at 45s --focus email/0 --theme light --layout events --size 1500x860
 draw topics.png --at 40s --layout topics --size 1440x860
