@@ -57,6 +57,6 @@ fn a_page_has_the_reused_runs_of_a_resumed_sweep() {
     for (seeds, count) in [("1..2", 1), ("1..4", 3)] {
         assert_status(&folder, &format!("sweep tiny.toml --variant written --seeds {seeds} --out s"), 0);
         let page = page_of(&folder, "s");
-        assert_has(&page, &["verdict pass", &format!("PASS. {count} of {count} runs"), &format!("<a>{count}</a>")]);
+        assert_has(&page, &["verdict pass", &format!("PASS. {count} of {count} runs"), &format!(">{count}</td>")]);
     }
 }
