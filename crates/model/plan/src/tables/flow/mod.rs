@@ -114,7 +114,7 @@ impl Flow {
     #[rustfmt::skip] // one row per line
     pub const ANOMALIES: &'static [Allowance] = &[
         Allowance { slug: "flow/missing", meaning: "An input has no output, although the service has committed or acknowledged it, or is idle." },
-        Allowance { slug: "flow/skipped", meaning: "An input has no output, because the service never fetched it and committed a later offset." },
+        Allowance { slug: "flow/skipped", meaning: "An input has no output, because the service never fetched it and went on at a later offset." },
         Allowance { slug: "flow/duplicate", meaning: "An input has more outputs than `times` permits." },
         Allowance { slug: "flow/unexpected", meaning: "An output has no input, or only one that `where` excludes." },
         Allowance { slug: "flow/dead-lettered", meaning: "An input has no output, because its queue dead-lettered it." },
