@@ -119,7 +119,7 @@ fn an_interrupted_table_prints_its_cells_and_resumes_until_a_file_of_the_recover
     odradek(&script, POINTS).assert_ends(0, &["reused: ", "PASS: the flows hold at 8"]);
     fs::write(script.path("service/recover.sh"), "echo a lost").unwrap();
     odradek(&script, &format!("{POINTS} --fail-fast"))
-        .assert_ends(1, &["results are not used: recover.sh", "STUCK app: SIGTERM at `fact b`", "with value `lost`"]);
+        .assert_ends(1, &["results are not used: recover.sh", "LOST app: SIGTERM at `fact b`", "with value `lost`"]);
 }
 
 #[test]
