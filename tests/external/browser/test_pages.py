@@ -135,7 +135,8 @@ def test_a_small_or_dense_screen_has_a_sharp_lesson_and_replay(playwright: Playw
     page.set_default_timeout(120_000)
     page.goto(f"{site.as_uri()}#lesson=5")
     wait_for(page, "it.lesson === 5 && it.language === 'ko' && !it.playing")
-    assert page.evaluate("document.documentElement.scrollWidth") <= width
+    # At a fractional density, Chromium rounds the viewport up to whole pixels of the screen.
+    assert page.evaluate("document.documentElement.scrollWidth") <= page.evaluate("document.documentElement.clientWidth") <= width + 1
     assert abs(page.evaluate("document.querySelector('canvas').width") - width * density) < 2
     picture(page, f"lesson-{width}")
     assert page.url.endswith("#language=ko&lesson=5")
