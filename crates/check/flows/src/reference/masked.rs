@@ -49,6 +49,10 @@ impl MaskedText {
         self.0.push(Part::Hidden(hidden));
     }
 
+    pub fn has_own_id(&self) -> bool {
+        self.0.contains(&Part::Hidden(Hidden::OwnId))
+    }
+
     /// Whether `other` is this text with any number or generated token in place of the input's id.
     pub fn equals_but_for_id(&self, other: &MaskedText) -> bool {
         let own = self.symbols();

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use plan::Reference;
 use strings::{has_any_word, name_words};
 
+use super::batches;
 use super::effects::{Effects, Kind};
 use super::masked::{Hidden, MaskedFields, MaskedText};
 use crate::collect::without_response;
@@ -151,7 +152,10 @@ impl<'a> Rules<'a> {
             let mask = |text: &str| self.mask(text, &owners, &stores);
             let named = original.iter().map(|(name, value)| (mask(name).to_string(), value));
             let compared = named.filter(|(name, _)| self.compares_field(item.place, name));
-            let fields = compared.map(|(name, value)| (name, mask(value))).collect();
+            let mut fields = compared.map(|(name, value)| (name, mask(value))).collect();
+            if effects.places[item.place].kind != Kind::Rows {
+                batches::remove_repeats(&mut fields);
+            }
             inputs[input].items.entry(item.place).or_default().push(Masked {
                 original,
                 fields,

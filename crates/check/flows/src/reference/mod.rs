@@ -3,6 +3,7 @@
 //! `effects` lists the inputs and the items of a run. `masking` assigns the items to their inputs, and hides the values that differ between
 //! any two inputs: ids, times and generated tokens. `compare` pairs the inputs, and `changes` lists the differences that remain.
 
+mod batches;
 mod changes;
 mod compare;
 mod effects;

@@ -56,6 +56,21 @@ fn ids_times_generated_tokens_and_repeats_are_no_differences() {
 }
 
 #[test]
+fn an_equal_element_once_more_is_no_difference_only_in_a_batch_that_is_sent() {
+    let count = |place, template: &str, first: &str, second: &str| {
+        let once = template.replace("LIST", first);
+        let twice = template.replace("LIST", &format!("{first},{second}"));
+        differences(&[(place, &once)], &[(place, &twice)], &[]).len()
+    };
+    let order = "{'id':'ID','cents':CENTS}";
+    assert_eq!(count("charges", "{'orders':[LIST]}", order, order), 0);
+    assert_eq!(count("charges", "{'data':{'ids':[LIST]},'v':1}", "'ID'", "'ID'"), 0);
+    assert_ne!(count("charges", "{'orders':[LIST]}", order, "{'id':'ID','cents':0}"), 0);
+    assert_ne!(count("charges", "{'id':'ID','lines':[LIST]}", order, order), 0);
+    assert_ne!(count("db.carts", "{'orders':[LIST]}", order, order), 0);
+}
+
+#[test]
 fn another_amount_a_missing_item_and_a_further_item_differ() {
     let free = ("db.orders", "{'id':'ID','cents':0,'token':'TOKEN','at':'2027-01-04T10:00:00Z'}");
     let changed = [free, ("alerts", "{'text':'ID failed'}")];
