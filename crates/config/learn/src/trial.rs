@@ -1,15 +1,20 @@
 //! Writes the derived checks, tries them in runs without faults, and lists what they leave open.
 
-use plan::Plan;
+use std::collections::BTreeSet;
+
+use flows::reference::compare;
+use plan::{Plan, Reference};
 
 use crate::checks::{Checks, Observations, Rejected};
 use crate::follow::Followed;
 use crate::gaps::{Gaps, closing_sample};
-use crate::varying::{count_inputs, describe_race, differences, entry_of};
+use crate::varying::{Varying, count_inputs, describe_race, differences, entry_of};
 use crate::{Learned, MAX_ROUNDS, RunResult, Runner, SEED, indented, mutations, observe, plans, table_cost, uncovered};
 
 /// The growth of connections or threads that a scenario permits. The usual pools have up to 200.
 const MAX_GROWTH: &str = "250";
+const ONLY_SHARED_OUTPUTS: &str =
+    "the comparison with an undisturbed run is left out: when inputs overlap, none has an output of its own";
 
 /// Writes the checks, and tries them on a burst of inputs. A check that cannot be judged is left out, and one that finds a violation stays.
 pub fn try_checks(
@@ -26,7 +31,8 @@ pub fn try_checks(
         if checks.covered.is_empty() {
             break;
         }
-        if observed.varying.places.iter().any(|place| observed.varying.is_compared(place)) {
+        let has_reference = observed.varying.places.iter().any(|place| observed.varying.is_compared(place));
+        if has_reference {
             checks.document.add_reference(&exceptions(observed));
         }
         let with_checks = runner.resolve(&checks.document.text(), SEED)?;
@@ -34,6 +40,12 @@ pub fn try_checks(
         if checks.reject(&run, &mut rejected) {
             hints = [run.warnings, run.errors].concat();
             continue;
+        }
+        if has_reference && run.violated.is_empty() && !has_comparable_input(followed, observed, &run) {
+            let varying = &Varying { places: BTreeSet::new(), ..observed.varying.clone() };
+            let mut learned = try_checks(followed, &Observations { varying, ..*observed }, has_new_input, runner)?;
+            learned.warnings.push(ONLY_SHARED_OUTPUTS.to_owned());
+            return Ok(learned);
         }
         if let Some((_, reason)) = run.failures.iter().find(|(name, _)| has_new_input && has_check(plan, name)) {
             return Err(format!(
@@ -66,6 +78,16 @@ fn exceptions(Observations { varying, exclusions, .. }: &Observations<'_>) -> Ve
     places.chain(values).collect()
 }
 
+fn settings(followed: &Followed, observed: &Observations<'_>) -> Reference {
+    observe::settings(&followed.plan, exceptions(observed).into_iter().map(|(entry, _)| entry))
+}
+
+/// Whether an input of the trial has an item of its own. A service that sends batches may have none under load.
+fn has_comparable_input(followed: &Followed, observed: &Observations<'_>, trial: &RunResult) -> bool {
+    let compared = compare(&followed.run.inventory.effects, &trial.inventory.effects, &settings(followed, observed));
+    !compared.inputs.is_empty()
+}
+
 /// The violations of the new checks in their trial, and the races.
 fn findings(followed: &Followed, observed: &Observations<'_>, checks: &Checks<'_>, trial: &RunResult) -> Vec<String> {
     let violated = trial.failures.iter().filter(|(name, _)| checks.has_added(name));
@@ -73,7 +95,7 @@ fn findings(followed: &Followed, observed: &Observations<'_>, checks: &Checks<'_
     let mut races = observed.varying.races.clone();
     // An input that violates a flow differs too.
     if findings.is_empty() && !observed.varying.places.is_empty() {
-        let settings = observe::settings(&followed.plan, exceptions(observed).into_iter().map(|(entry, _)| entry));
+        let settings = settings(followed, observed);
         races.extend(count_inputs(&differences(&followed.run.inventory.effects, &trial.inventory.effects, &settings)));
     }
     findings.extend(races.iter().map(|(subject, inputs)| describe_race(subject, *inputs)));
