@@ -37,6 +37,7 @@ def test_orders_survive_random_faults(odradek: Cluster) -> None:
     assert len(orders.placed) == 30 and set(orders.placed) <= set(orders.stored())
 
 
+@pytest.mark.odradek(allow=["lost-write/acked-one"])
 def test_a_careless_service_loses_orders_when_followers_stand_still(odradek: Cluster) -> None:
     """Finds the bug `acks=1`: the followers are paused, and the leader acknowledges alone and then crashes."""
     odradek.create_topic("orders", config={"min.insync.replicas": 2})

@@ -46,7 +46,7 @@ def test_a_sweep_that_passes_leaves_no_files() -> None:
 
 def test_a_failure_has_the_verdict_and_a_command_that_repeats_it() -> None:
     with pytest.raises(ScenarioFailed, match="1x lost-write/acked-one") as failure:
-        sweep("orders.toml", seeds=range(3, 100), jobs=1, overrides={"producer.shop.config.acks": "1"})
+        sweep("orders.toml", seeds=range(3, 100), variant="written", jobs=1, overrides={"producer.shop.config.acks": "1"})
     assert "1 of 97 runs" in str(failure.value)
     again = str(failure.value).split("again: ")[1].splitlines()[0]
     repeated = subprocess.run(f"{again} --json", shell=True, capture_output=True, text=True)

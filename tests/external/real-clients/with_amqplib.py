@@ -15,6 +15,6 @@ def count(output):
 
 
 tests = [f"{MODULES}/amqplib/test/{name}.js" for name in ("channel_api", "callback_api")]
-command = ["node", f"{MODULES}/mocha/bin/mocha", "--exit", "--timeout", "10000", "--ui", "tdd", "--reporter", "dot", "--no-color", *tests]
+command = ["node", f"{MODULES}/mocha/bin/mocha.js", "--exit", "--timeout", "10000", "--ui", "tdd", "--reporter", "dot", "--no-color", *tests]
 # This release asks for frames of 4096 bytes, which RabbitMQ 4.1 and later refuse.
 run_suite("amqplib", command, lambda url: {"URL": f"{url}?frameMax=8192"}, count, (53, 0, 0))
