@@ -42,10 +42,11 @@ pub use fold::queue::{
     queue_change,
 };
 pub use fold::{
-    Blocked, ClusterState, FaultState, KeyFrames, NodeState, OUTAGE_THRESHOLD_NS, ResourceState, SharedStore,
+    Blocked, ClusterState, FaultState, KeyFrames, NodeState, OUTAGE_THRESHOLD_NS, Progress, ResourceState, SharedStore,
 };
 pub use lists::{LISTED_WHEN_TRUNCATED, MAX_ALIKE, MAX_LISTED, and_more, fold_alike, fold_texts};
 pub use obstacles::Obstacle;
+pub use stalls::ReadWait;
 pub use story::{Chapter, Digest, Line};
 pub use table::{Hints, MixHasher, Table};
 pub use text::{is_unprintable, one_line, printable};

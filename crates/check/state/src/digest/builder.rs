@@ -8,7 +8,7 @@ use super::changes::{ChapterChanges, Granularity};
 use super::summary;
 use crate::describe::program::{describe_step, without_last_write};
 use crate::fold::ClusterState;
-use crate::stalls::{Findings, Stalls};
+use crate::stalls::{Findings, ReadWait, Stalls};
 use crate::story::{Digest, FaultHeading, FiredFault, Statement, Story, StoryChapter, StoryLine};
 
 /// A wait for a request that was in flight at a fault begins up to this long before the fault.
@@ -41,6 +41,8 @@ pub struct DigestBuilder {
     chaos_start: u64,
     /// Set when the verify phase begins. From then on, only violations are recorded.
     finished: bool,
+    /// The time of the latest event before that, in nanoseconds.
+    observed_until: u64,
     /// `None` without a plan.
     stalls: Option<Box<Stalls>>,
 }
@@ -60,6 +62,7 @@ impl DigestBuilder {
             core: None,
             chaos_start: 0,
             finished: false,
+            observed_until: 0,
             stalls: None,
         }
     }
@@ -82,6 +85,18 @@ impl DigestBuilder {
         self.with_core(&plan.phases.core)
     }
 
+    /// Keeps the waits for [`DigestBuilder::read_waits`]. Has an effect only after [`DigestBuilder::with_plan`].
+    #[must_use]
+    pub fn with_read_waits(mut self) -> DigestBuilder {
+        self.stalls.iter_mut().for_each(|stalls| stalls.keep_read_waits());
+        self
+    }
+
+    /// Every wait of a reader so far. The story has the long ones whose obstacle is known.
+    pub fn read_waits(&self) -> Vec<ReadWait> {
+        self.stalls.as_ref().map_or(Vec::new(), |stalls| stalls.read_waits(self.observed_until))
+    }
+
     /// Whether an event at this time must be observed even if it is traffic, which otherwise may be left out.
     #[inline]
     pub fn needs_event_at(&self, at: u64) -> bool {
@@ -90,6 +105,9 @@ impl DigestBuilder {
 
     /// Records an event. `state` must already reflect it.
     pub fn observe(&mut self, event: &Event, state: &ClusterState) {
+        if !self.finished {
+            self.observed_until = event.at;
+        }
         if self.needs_event_at(event.at) {
             self.stalls.iter_mut().for_each(|stalls| stalls.sample(state));
         }

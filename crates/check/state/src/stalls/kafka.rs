@@ -7,8 +7,8 @@ use sorted::{Map, Set};
 use trace::{Event, EventId, EventKind, Name, NodeName, Partition, StopReason, TransactionState, broker_name};
 
 use super::{Activity, ClientError, Key, Operation, SECOND, Work};
-use crate::fold::ClusterState;
-use crate::fold::kafka::{ClientState, PartitionState, ReplicaState};
+use crate::fold::kafka::{ClientPartition, ClientState, PartitionState, ReplicaRole, ReplicaState};
+use crate::fold::{ClusterState, Progress};
 use crate::obstacles::Diagnosis;
 
 /// A broker first applies retention this long after its start (`log.initial.task.delay.ms`).
@@ -89,8 +89,12 @@ impl KafkaActivities {
     }
 
     pub fn list(&mut self, state: &ClusterState, activities: &mut Vec<Activity>) {
+        let mut written = Set::new();
         for (node, client) in state.clients.iter() {
             list_writes(*node, client, state.at, activities);
+            written.extend(
+                client.partitions.iter().filter(|(_, it)| it.blocked.pending() > 0).map(|(partition, _)| *partition),
+            );
         }
         // The plan does not have the groups of programs.
         for (name, group) in state.groups.iter().filter(|(name, _)| !state.share_groups.contains_key(*name)) {
@@ -100,7 +104,7 @@ impl KafkaActivities {
             }
         }
         for (name, reader) in &self.readers {
-            reader.topics.iter().for_each(|topic| reader.list(*name, *topic, state, activities));
+            reader.topics.iter().for_each(|topic| reader.list(*name, *topic, &written, state, activities));
         }
         for (topic, max_age) in &self.max_ages {
             for (partition, log) in leader_logs(state, *topic) {
@@ -114,6 +118,19 @@ impl KafkaActivities {
                 }
             }
         }
+    }
+
+    /// Whether a reader's backlog in a partition is known to have records for it. A program shows its progress only when it
+    /// commits, and a new reader may skip the earlier records.
+    pub fn wants_records(&self, reader: Name, partition: Partition, state: &ClusterState) -> bool {
+        let has_begun = self.progress(reader, partition, state).iter().any(|it| it.latest > 0);
+        let mut writes = state.clients.values().filter_map(|client| client.partitions.get(&partition));
+        has_begun && (state.transactions.is_empty() || writes.any(|it| it.blocked.outage(state.at).is_some()))
+    }
+
+    /// The progress of each node of a reader in a partition.
+    pub fn progress(&self, reader: Name, partition: Partition, state: &ClusterState) -> Vec<Progress> {
+        self.readers.get(&reader).iter().flat_map(|it| it.clients(partition, state)).map(|it| it.progress).collect()
     }
 
     pub fn diagnose(&self, key: &Key, plan: &Plan, state: &ClusterState) -> Option<Diagnosis> {
@@ -162,15 +179,35 @@ impl KafkaActivities {
 }
 
 impl Reader {
-    fn list(&self, name: Name, topic: Name, state: &ClusterState, activities: &mut Vec<Activity>) {
+    fn clients<'a>(&self, partition: Partition, state: &'a ClusterState) -> impl Iterator<Item = &'a ClientPartition> {
+        self.nodes.iter().filter_map(move |node| state.clients.get(node)?.partitions.get(&partition))
+    }
+
+    /// The offset up to which the reader has processed or committed the records of a partition.
+    fn offset(&self, name: Name, partition: Partition, state: &ClusterState) -> i64 {
+        let committed = state.groups.get(&name).and_then(|group| group.committed.get(&partition));
+        self.clients(partition, state).map(|it| it.processed_to).chain(committed.map(|it| it.offset)).max().unwrap_or(0)
+    }
+
+    /// `written` has the partitions for which a producer has pending records.
+    fn list(
+        &self,
+        name: Name,
+        topic: Name,
+        written: &Set<Partition>,
+        state: &ClusterState,
+        activities: &mut Vec<Activity>,
+    ) {
         let (mut done, mut arrived) = (0, 0);
         for (partition, log) in leader_logs(state, topic) {
-            let committed = state.groups.get(&name).and_then(|group| group.committed.get(&partition));
-            let clients = self.nodes.iter().filter_map(|node| state.clients.get(node)?.partitions.get(&partition));
-            let offset = clients.map(|it| it.processed_to).chain(committed.map(|it| it.offset)).max().unwrap_or(0);
-            let (offset, end) =
-                (offset.min(log.high_watermark).max(0).unsigned_abs(), log.high_watermark.max(0).unsigned_abs());
-            activities.extend((offset < end).then(|| Activity::new(key(name, Work::Read, partition), offset)));
+            let end = log.high_watermark.max(0).unsigned_abs();
+            let offset = self.offset(name, partition, state).max(0).unsigned_abs().min(end);
+            let awaits_writes = offset == end
+                && !self.nodes.is_empty()
+                && (written.contains(&partition) || has_uncommitted(partition, end, state));
+            if offset < end || awaits_writes {
+                activities.push(Activity { awaits_writes, ..Activity::new(key(name, Work::Read, partition), offset) });
+            }
             (done, arrived) = (done + offset, arrived + end);
         }
         let key = Key { subject: name, work: Work::Process, target: topic, partition: None, node: None };
@@ -259,6 +296,12 @@ fn diagnose_former_replica(partition: Partition, state: &ClusterState) -> Option
 
 fn key(subject: Name, work: Work, partition: Partition) -> Key {
     Key { subject, work, target: partition.topic, partition: Some(partition.index), node: None }
+}
+
+/// Whether a broker that acts as the leader has records above the high watermark, as it may with `acks=1`.
+fn has_uncommitted(partition: Partition, high_watermark: u64, state: &ClusterState) -> bool {
+    let mut replicas = state.partitions.get(&partition).into_iter().flat_map(|stored| stored.replicas.values());
+    replicas.any(|it| it.role == ReplicaRole::Leader && it.log_end > high_watermark.cast_signed())
 }
 
 /// The log of each partition of a topic: the leader's, or without a leader the longest.

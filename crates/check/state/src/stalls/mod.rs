@@ -10,6 +10,7 @@ mod kafka;
 mod lines;
 mod queue;
 mod rates;
+mod reads;
 mod settings;
 
 use plan::{Plan, Scope};
@@ -22,8 +23,9 @@ pub(crate) use self::errors::{ClientError, Operation};
 use self::exhaustion::Exhaustion;
 use self::kafka::KafkaActivities;
 use self::rates::Rates;
+pub use self::reads::ReadWait;
 use crate::dialect::Dialect;
-use crate::fold::{Blocked, ClusterState};
+use crate::fold::{Blocked, ClusterState, Progress};
 use crate::obstacles::{Diagnosis, StopTimes};
 use crate::story::{Statement, Wait};
 
@@ -34,6 +36,10 @@ const MIN_STALL_NS: u64 = 10 * SECOND;
 const MAX_SHORT_WAITS: usize = 100;
 /// A shorter wait is not diagnosed, which keeps the samples of a healthy run cheap.
 const MIN_DIAGNOSED_NS: u64 = 2 * SECOND;
+
+/// A reader whose latest record is older than this was idle before its stall. The first pending record may take a second to
+/// come, and the next sample another.
+const MAX_READ_GAP_NS: u64 = 2 * SECOND;
 
 /// The kind of an activity.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -78,11 +84,14 @@ pub(crate) struct Activity {
     pub has_stall: bool,
     /// The beginning of the wait in nanoseconds, if it is known more exactly than by sampling.
     pub since: Option<u64>,
+    /// For [`Work::Read`], whether the reader has finished all that it can get, and further records are on their way. The
+    /// obstacle is then that of their producers, and is not diagnosed again.
+    pub awaits_writes: bool,
 }
 
 impl Activity {
     pub fn new(key: Key, done: u64) -> Activity {
-        Activity { key, done, arrived: 0, held: 0, has_stall: false, since: None }
+        Activity { key, done, arrived: 0, held: 0, has_stall: false, since: None, awaits_writes: false }
     }
 
     /// The [`Work::Send`] of a producer with this many acknowledged records, and so far without pending ones.
@@ -113,6 +122,12 @@ struct Stall {
     end: Option<u64>,
     /// The highest [`Activity::held`].
     held: u64,
+    /// The latest sample's [`Activity::awaits_writes`].
+    awaits_writes: bool,
+    /// The time from each sample with [`Activity::awaits_writes`] to the next.
+    awaited_writes: u64,
+    /// Whether any sample has shown that the reader wanted the records. Known only if read waits are kept.
+    is_certain: bool,
     samples: u32,
     causes: Vec<SampledCause>,
     /// The index of the latest sample's cause.
@@ -132,6 +147,9 @@ impl Stall {
     fn advance(&mut self, at: u64) {
         if let Some(latest) = self.latest_cause {
             self.causes[latest].duration += at - self.to;
+        }
+        if self.awaits_writes {
+            self.awaited_writes += at - self.to;
         }
         self.to = at;
     }
@@ -153,8 +171,7 @@ impl Stall {
         }
     }
 
-    /// A reader's backlog may consist of records that it must not get, such as transaction markers or messages that its
-    /// selector rejects. So its wait counts only if something was in its way for most of the time.
+    /// Whether the story has the stall. It has that of a reader only if something was in its way for most of the time.
     fn is_reported(&self) -> bool {
         let diagnosed: u32 = self.causes.iter().map(|cause| cause.samples).sum();
         let has_obstacle = 2 * diagnosed > self.samples;
@@ -170,8 +187,13 @@ impl Stall {
         self.to - self.from
     }
 
+    /// The length without the time in which only producers were held up.
+    fn own_length(&self) -> u64 {
+        self.length() - self.awaited_writes
+    }
+
     fn is_long(&self) -> bool {
-        self.length() >= MIN_STALL_NS
+        self.own_length() >= MIN_STALL_NS
     }
 }
 
@@ -208,6 +230,8 @@ pub(crate) struct Stalls {
     plan: Plan,
     /// The time of the next sample, in nanoseconds.
     next_sample: u64,
+    /// The finished waits of readers, if they are to be listed.
+    read_waits: Option<Vec<ReadWait>>,
     kafka: KafkaActivities,
     connections: Connections,
     current: Map<Key, Stall>,
@@ -227,6 +251,7 @@ impl Stalls {
         Stalls {
             plan: plan.clone(),
             next_sample: 0,
+            read_waits: None,
             kafka: KafkaActivities::new(plan),
             connections: Connections::default(),
             current: Map::new(),
@@ -238,6 +263,17 @@ impl Stalls {
             stops: StopTimes::new(),
             slow_starts: Map::new(),
         }
+    }
+
+    /// Keeps every wait of a reader from now on, which takes memory for each.
+    pub fn keep_read_waits(&mut self) {
+        self.read_waits = Some(Vec::new());
+    }
+
+    /// The waits that were kept. Those in progress end at `now` (ns).
+    pub fn read_waits(&self, now: u64) -> Vec<ReadWait> {
+        let open = self.current.values().filter_map(|stall| ReadWait::of(stall, now));
+        self.read_waits.iter().flatten().copied().chain(open).collect()
     }
 
     #[inline]
@@ -275,7 +311,7 @@ impl Stalls {
         queue::list_activities(&self.plan, state, &mut activities);
         let (mut previous, mut rates) = (std::mem::take(&mut self.current), std::mem::take(&mut self.rates));
         for activity in activities {
-            let Activity { key, done, held, since, .. } = activity;
+            let Activity { key, done, held, .. } = activity;
             let exhaustion = || exhaustion::diagnose(&key, &self.plan, state);
             if key.work == Work::Send {
                 let cause = || exhaustion().or_else(|| self.diagnose(&key, state, 0)).map(|it| it.describe());
@@ -295,26 +331,79 @@ impl Stalls {
             let mut stall = continued.then(|| previous.remove(&key)).flatten().unwrap_or_else(|| Stall {
                 key,
                 done,
-                from: since.unwrap_or(state.at),
+                from: self.start_of(&activity, state),
                 to: 0,
                 end: None,
                 held: 0,
+                awaits_writes: false,
+                awaited_writes: 0,
+                is_certain: false,
                 samples: 0,
                 causes: Vec::new(),
                 latest_cause: None,
             });
             stall.advance(state.at);
             stall.held = stall.held.max(held);
-            if stall.to - stall.from >= MIN_DIAGNOSED_NS {
+            stall.awaits_writes = activity.awaits_writes;
+            // A record that is pending at a single sample is only on its usual way.
+            stall.is_certain |= continued && self.read_waits.is_some() && self.wants_records(&key, state);
+            if stall.awaits_writes {
+                stall.latest_cause = None;
+            } else if stall.own_length() >= MIN_DIAGNOSED_NS {
                 stall.add_sample(exhaustion::add_to(self.diagnose(&key, state, held), &key, &self.plan, state));
             }
             self.current.insert(key, stall);
         }
         rates.previous_sample = state.at;
         self.rates = rates;
-        for (key, stall) in previous.into_iter().filter(|(_, stall)| stall.is_reported()) {
-            let end = end_of_writes(&key, state).filter(|end| *end >= stall.to);
-            self.ended.push(Stall { end, ..stall });
+        for (_, stall) in previous {
+            self.end(stall, state);
+        }
+    }
+
+    fn end(&mut self, mut stall: Stall, state: &ClusterState) {
+        if !stall.is_reported() && self.read_waits.is_none() {
+            return;
+        }
+        stall.end = match stall.key.work {
+            Work::Write => end_of_writes(&stall.key, state).filter(|end| *end >= stall.to),
+            _ => self.progress(&stall.key, state).iter().map(|it| it.resumed).filter(|end| *end >= stall.to).min(),
+        };
+        if let Some(waits) = &mut self.read_waits {
+            waits.extend(ReadWait::of(&stall, stall.end.unwrap_or(state.at)));
+        }
+        if stall.is_reported() {
+            self.ended.push(stall);
+        }
+    }
+
+    /// The time at which the stall of a new activity has begun. A reader that has just been at work stalls from its latest record on.
+    fn start_of(&self, activity: &Activity, state: &ClusterState) -> u64 {
+        let latest = self.progress(&activity.key, state).iter().map(|it| it.latest).max();
+        let recent = latest.filter(|latest| *latest > 0 && state.at - latest <= MAX_READ_GAP_NS);
+        activity.since.or(recent).unwrap_or(state.at)
+    }
+
+    /// The progress of those who read for `key`. Empty for other work, and for a program on Kafka.
+    fn progress(&self, key: &Key, state: &ClusterState) -> Vec<Progress> {
+        if key.work != Work::Read {
+            return Vec::new();
+        }
+        match key.partition {
+            Some(index) => self.kafka.progress(key.subject, Partition { topic: key.target, index }, state),
+            None => Vec::from_iter(state.queueing.queues.get(&key.target).map(|queue| queue.progress)),
+        }
+    }
+
+    /// Whether `key` is a reader that is known to want the pending records. Those may also be transaction markers, or messages
+    /// that its selector rejects.
+    fn wants_records(&self, key: &Key, state: &ClusterState) -> bool {
+        if key.work != Work::Read {
+            return false;
+        }
+        match key.partition {
+            Some(index) => self.kafka.wants_records(key.subject, Partition { topic: key.target, index }, state),
+            None => queue::wants_messages(key, &self.plan, state),
         }
     }
 

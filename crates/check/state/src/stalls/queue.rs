@@ -48,13 +48,22 @@ pub(crate) fn list_activities(plan: &Plan, state: &ClusterState, activities: &mu
         // Messages wait in front of a queue that is unavailable, and a publisher without confirms does not notice.
         if queue.depth() > 0 || (has_unconfirmed_publisher && state.diagnose_queue(*name).is_some()) {
             // A message that expires or is dropped for the queue's length is no progress of the reader.
-            let settled = [trace::RemovalReason::Acked, trace::RemovalReason::Rejected];
-            let done = settled.iter().filter_map(|reason| queue.removed.get(reason)).sum();
+            let done = queue.settled;
             activities.push(Activity::new(key(reader, Work::Read, None), done));
             activities
                 .push(Activity { arrived: queue.enqueued, ..Activity::new(key(reader, Work::Process, None), done) });
+        } else if queue.blocked.values().any(|blocked| blocked.pending() > 0) {
+            activities
+                .push(Activity { awaits_writes: true, ..Activity::new(key(reader, Work::Read, None), queue.settled) });
         }
     }
+}
+
+/// Whether the consumers of a queue are known to want its pending messages, and are not merely at work.
+pub(crate) fn wants_messages(key: &Key, plan: &Plan, state: &ClusterState) -> bool {
+    let Some(queue) = state.queueing.queues.get(&key.target).filter(|queue| queue.settled > 0) else { return false };
+    let is_publisher_blocked = queue.blocked.values().any(|blocked| blocked.outage(state.at).is_some());
+    is_publisher_blocked || queue.consumers.is_empty() || diagnose(key, plan, state).is_some()
 }
 
 pub(crate) fn diagnose(key: &Key, plan: &Plan, state: &ClusterState) -> Option<Diagnosis> {

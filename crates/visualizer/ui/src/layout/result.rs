@@ -16,7 +16,7 @@ pub struct ResultRow {
     pub name: String,
     /// The totals, such as `sent 2,082, acknowledged 2,082`.
     pub did: String,
-    /// The longest wait, such as `no records from email/0 for 8.0 s`. Empty if there was none.
+    /// The longest wait, such as `nothing read from email/0 for 8.0 s`. Empty if there was none.
     pub waited: String,
 }
 

@@ -35,7 +35,7 @@ pub struct WaitBar {
 }
 
 impl WaitBar {
-    /// A label such as `no records from email/0 for 8.0 s`.
+    /// A label such as `nothing read from email/0 for 8.0 s`.
     pub fn label(&self) -> String {
         describe_waits(&self.waits)
     }
@@ -51,10 +51,9 @@ pub fn describe_waits(waits: &[Wait]) -> String {
     let Some(longest) = waits.iter().max_by_key(|wait| wait.lasted()) else { return String::new() };
     let prefix = match longest.awaited {
         Awaited::Acknowledgement => "no acknowledgement from",
-        Awaited::Records => "no records from",
         Awaited::Confirm => "no confirm from",
         Awaited::Acceptance => "no message accepted by",
-        Awaited::Messages => "no messages from",
+        Awaited::Records | Awaited::Messages => "nothing read from",
     };
     let is_queue = matches!(longest.awaited, Awaited::Confirm | Awaited::Acceptance | Awaited::Messages);
     let name = |partition: &Partition| if is_queue { partition.topic.to_string() } else { partition.to_string() };

@@ -12,7 +12,8 @@ pub(crate) const INDEXING: Indexing = Indexing {
     losses: |_| Vec::new(),
     stores: &[STORE_NODE],
     push,
-    waits: |model, service| model.queues.waits.of(service, model.last_state(), Awaited::Acceptance),
+    awaited_by_writers: Awaited::Acceptance,
+    awaited_by_readers: Awaited::Messages,
 };
 
 fn push(model: &mut Model, index: usize, event: &Event) {

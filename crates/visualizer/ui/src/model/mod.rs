@@ -36,6 +36,7 @@ pub(crate) mod sweep;
 mod system;
 mod tally;
 mod traffic;
+mod waits;
 pub(crate) mod wording;
 
 use std::collections::BTreeSet;
@@ -75,11 +76,12 @@ pub use record::{RecordCounts, RunRecord};
 pub use record_search::{MAX_RECORDS, RecordSearch};
 pub use records::{Joined, Records, text_of};
 pub use search::{NAMED, Query};
-pub use services::{Awaited, Reader, Services, Wait, Work, service_of};
+pub use services::{Reader, Services, Work, service_of};
 pub use story::{Caption, CaptionKind};
 pub(crate) use system::Indexing;
 pub use tally::{Counted, Latency, Tallies};
 pub use traffic::*;
+pub use waits::{Awaited, Wait};
 
 use crate::system::Support;
 use conditions::Conditions;
@@ -131,6 +133,7 @@ pub struct Model {
     groups: Groups,
     transactions: Transactions,
     services: Services,
+    outages: waits::Outages,
     activity: Activity,
     queues: Queues,
     tallies: Tallies,
@@ -177,6 +180,7 @@ impl Model {
             journeys: Vec::new(),
             measurements: Measurements::new(),
             services: Services::new(plan.as_ref()),
+            outages: waits::Outages::default(),
             lag: Lag::new(plan.as_ref()),
             conditions: Conditions::new(plan.as_ref()),
             losses: None,
@@ -253,8 +257,9 @@ impl Model {
         if let EventKind::ResourceUsed { usage } = event.kind {
             self.measurements.entry((event.node, usage.resource)).or_default().push(index as u32);
         }
-        let outages = Services::outages(event, self.frames.state());
-        let is_new = self.queues.push_before(event, self.frames.state());
+        self.outages.push(event, self.frames.state());
+        // A new leader reports some changes again.
+        let is_new = !self.frames.state().queueing.is_repeated(&event.kind);
         self.frames.push(event);
         self.detect_system(event);
         self.lag.observe(event);
@@ -263,7 +268,7 @@ impl Model {
         if is_new {
             (self.support().indexing.push)(self, index, event);
         }
-        self.services.push((index, event), outages, self.frames.state(), &self.transactions);
+        self.services.push(index, event, self.frames.state());
         self.services.sample_lag(self.frames.state(), &self.lag);
         self.sample_conditions();
     }
@@ -439,7 +444,7 @@ impl Model {
         &self.groups
     }
 
-    /// The activity and waits of user services.
+    /// The activity of user services.
     pub fn services(&self) -> &Services {
         &self.services
     }
@@ -447,11 +452,6 @@ impl Model {
     /// The periods in which consumers are busy and callers fail.
     pub(crate) fn activity(&self) -> &Activity {
         &self.activity
-    }
-
-    /// The waits of a service, sorted by start.
-    pub fn waits(&self, service: Name) -> Vec<Wait> {
-        (self.support().indexing.waits)(self, service)
     }
 
     /// Counts and latencies for any range of events.

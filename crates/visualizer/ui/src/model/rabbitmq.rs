@@ -11,7 +11,8 @@ pub(crate) const INDEXING: Indexing = Indexing {
     losses: |_| Vec::new(),
     stores: &[],
     push,
-    waits: |model, service| model.queues.waits.of(service, model.last_state(), Awaited::Confirm),
+    awaited_by_writers: Awaited::Confirm,
+    awaited_by_readers: Awaited::Messages,
 };
 
 fn push(model: &mut Model, index: usize, event: &Event) {

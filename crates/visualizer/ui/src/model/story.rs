@@ -6,7 +6,7 @@ use std::sync::PoisonError;
 use figures::story::{self, Entry};
 use plan::Plan;
 use state::story::{Statement, StoryLine};
-use state::{ClusterState, DigestBuilder};
+use state::{ClusterState, DigestBuilder, ReadWait};
 use trace::{Event, EventKind, Name, Phase};
 use web_time::Instant;
 
@@ -26,6 +26,8 @@ pub(super) struct StoryFold {
     waits: Vec<state::story::Wait>,
     /// The waits that are too short for a line.
     short_waits: Vec<state::story::Wait>,
+    /// Every wait of a reader.
+    read_waits: Vec<ReadWait>,
     /// The number of events that `lines` covers.
     events: usize,
     next_refresh: Instant,
@@ -38,6 +40,7 @@ impl StoryFold {
             lines: Vec::new(),
             waits: Vec::new(),
             short_waits: Vec::new(),
+            read_waits: Vec::new(),
             events: 0,
             next_refresh: Instant::now(),
         }
@@ -47,7 +50,7 @@ impl StoryFold {
 fn new_builder(plan: Option<&Plan>) -> DigestBuilder {
     let builder = DigestBuilder::new(String::new(), Vec::new());
     match plan {
-        Some(plan) => builder.with_plan(plan),
+        Some(plan) => builder.with_plan(plan).with_read_waits(),
         None => builder,
     }
 }
@@ -98,6 +101,7 @@ impl Model {
         let start = Instant::now();
         let is_due = fold.events != self.len() && (self.len() <= SMALL_TRACE_EVENTS || start >= fold.next_refresh);
         if let Some(builder) = fold.builder.take().or_else(|| is_due.then(|| self.replay_story())) {
+            fold.read_waits = builder.read_waits();
             let story = builder.finish_story(self.last_state());
             fold.lines = self.lines_of(&story);
             fold.waits = story.waits;
@@ -116,6 +120,11 @@ impl Model {
     /// The long waits that the story names.
     pub(super) fn story_waits(&self) -> Vec<state::story::Wait> {
         self.story_fold().waits.clone()
+    }
+
+    /// The waits of readers that `is_selected` accepts.
+    pub(super) fn read_waits(&self, is_selected: impl Fn(&ReadWait) -> bool) -> Vec<ReadWait> {
+        self.story_fold().read_waits.iter().copied().filter(is_selected).collect()
     }
 
     /// The obstacle that the run has seen for the longest part of a client's wait for a topic or queue at `time` (ns).

@@ -2,9 +2,9 @@
 
 use plan::{Plan, System, Terms};
 use state::ClusterState;
-use trace::{Event, Name};
+use trace::Event;
 
-use super::{ChannelState, Loss, Model, Wait};
+use super::{Awaited, ChannelState, Loss, Model};
 use crate::system::{Support, Texts};
 
 /// The parts of the model that depend on the kind of broker.
@@ -21,8 +21,10 @@ pub(crate) struct Indexing {
     pub channels: fn(&Model, &ClusterState) -> Vec<ChannelState>,
     /// The acknowledged records that are missing at the end, as far as the brokers' events show them.
     pub losses: fn(&Model) -> Vec<Loss>,
-    /// The waits of a service, sorted by start.
-    pub waits: fn(&Model, service: Name) -> Vec<Wait>,
+    /// The kind of a producer's waits.
+    pub awaited_by_writers: Awaited,
+    /// The kind of a reader's waits.
+    pub awaited_by_readers: Awaited,
 }
 
 impl Model {

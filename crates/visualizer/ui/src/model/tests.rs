@@ -7,6 +7,7 @@ use super::*;
 use trace::{BrokerList, EventKind, FrameInfo, Name, Phase, Protocol, StopReason, TraceWriter};
 
 /// Builds a synthetic trace, by default with one event per second.
+#[derive(Clone)]
 pub(crate) struct TraceBuilder {
     events: Vec<Event>,
     step: u64,

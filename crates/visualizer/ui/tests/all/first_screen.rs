@@ -36,8 +36,8 @@ fn shows_partition_leaders_and_leaderless_periods() {
 fn shows_the_waits_and_results_of_services() {
     let harness = first_screen();
     assert!(has_label(&harness, "order-service: no acknowledgement from 2 partitions for up to 4.8 s"));
-    assert!(has_label(&harness, "mail-service: no records from email/"));
-    assert!(has_label(&harness, "result of mail-service: got 198, processed 198; no records from email/"));
+    assert!(has_label(&harness, "mail-service: nothing read from email/"));
+    assert!(has_label(&harness, "result of mail-service: got 198, processed 198; nothing read from email/"));
     assert!(has_label(&harness, "PASS: 198 acknowledged records, none lost"));
 }
 

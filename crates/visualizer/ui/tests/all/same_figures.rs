@@ -14,13 +14,14 @@ use trace::{EventKind, Name, broker_name};
 use visualizer_ui::app::story::Story;
 use visualizer_ui::layout::map::overlapping_labels;
 use visualizer_ui::layout::result_table;
-use visualizer_ui::model::{Model, Periods, load};
+use visualizer_ui::model::{Awaited, Model, Periods, Wait, load};
 
 use crate::support::odradek;
 
 const SCENARIOS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../scenarios");
 /// The runs without `ODRADEK_ALL_SEEDS`: a loss, and each queue broker. The test of lag adds aborted transactions.
 const SAMPLE: [&str; 3] = ["acks-one-loses", "activemq/mail", "rabbitmq/mail"];
+const SECOND: u64 = 1_000_000_000;
 /// The number of tests among which the runs are divided.
 const SHARDS: usize = 4;
 /// The size of the map in a window of 1280x800, in points.
@@ -59,6 +60,7 @@ impl Views {
         views.compare_violations();
         views.compare_leaders();
         views.compare_losses();
+        views.compare_read_waits();
         views.check_map();
         views.mismatches.iter_mut().for_each(|mismatch| mismatch.insert_str(0, &format!("{name}: ")));
         views
@@ -114,6 +116,20 @@ impl Views {
         }
         if !self.page.contains(&format!("<p class=\"headline\">{banner}</p>")) {
             self.mismatches.push(format!("the report lacks the headline `{banner}`"));
+        }
+    }
+
+    /// The story has whole seconds.
+    fn compare_read_waits(&mut self) {
+        let services = self.model.services().work.keys();
+        let waits: Vec<Wait> = services.flat_map(|service| self.model.waits(*service)).collect();
+        let is_read = |wait: &&Wait| matches!(wait.awaited, Awaited::Records | Awaited::Messages);
+        let screen = squeeze(&self.screen);
+        for line in between(&screen, "reads nothing from ", " s") {
+            let Some(seconds) = line.rsplit(' ').next().and_then(|it| it.parse::<u64>().ok()) else { continue };
+            if !waits.iter().filter(is_read).any(|wait| wait.lasted().abs_diff(seconds * SECOND) <= SECOND) {
+                self.mismatches.push(format!("the story has no reads from {line} s, and the app no such wait"));
+            }
         }
     }
 

@@ -11,7 +11,7 @@ use crate::support::{focus, mail, model, run};
 fn a_click_on_a_leader_in_the_overview_moves_the_cursor_to_the_pointer() {
     let mut harness = mail();
     run(&mut harness, Command::Layout(Preset::Watch));
-    for label in ["fault bar", "email/0 without a leader", "mail-service: no records from"] {
+    for label in ["fault bar", "email/0 without a leader", "mail-service: nothing read from"] {
         assert!(harness.query_all_by_label_contains(label).next().is_some(), "{label}");
     }
     harness.get_by_label_contains("email/0 led by broker-2 in epoch 0").click();

@@ -146,6 +146,32 @@ fn unread_messages_are_shown_before_the_final_read_with_the_waits_of_the_result(
 
 #[test]
 #[ignore = "slow"]
+fn the_longest_wait_in_a_readers_lane_is_that_of_the_story() {
+    for (scenario, variant, service) in
+        [("rebalance-storm", "eager", "mail-service"), ("rabbitmq/mirrored-split-brain", "ignore", "warehouse")]
+    {
+        let model = trace_of(&[scenario, "--variant", variant]);
+        let longest = model.waits(service.into()).iter().map(|wait| wait.lasted()).max().unwrap();
+        let lines = Vec::from_iter(
+            model.story("en").into_iter().map(|entry| entry.text).filter(|it| it.contains("reads nothing")),
+        );
+        let has_length = |seconds: u64| lines.iter().any(|line| line.contains(&format!(" for {seconds} s")));
+        let seconds = longest / 1_000_000_000;
+        assert!(has_length(seconds) || has_length(seconds + 1), "{longest} ns, {lines:?}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_reader_does_not_wait_for_the_marker_of_a_transaction() {
+    let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/data/rare-transactions.toml");
+    let model = trace_of(&[scenario]);
+    assert!(!model.services().work[&"billing".into()].got.is_empty());
+    assert_eq!(model.waits("billing".into()), []);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_reader_that_waits_at_a_former_leader_says_so() {
     let mut harness = open_in(stored_trace("quorum"), Preset::Watch);
     go_to(&mut harness, "13.5s");

@@ -3,7 +3,7 @@
 use trace::{EventId, EventKind, EventRange, Partition};
 
 use super::Membership;
-use crate::fold::{Blocked, ClusterState};
+use crate::fold::{Blocked, ClusterState, Progress};
 use crate::table::Table;
 
 /// The state of one producer or consumer.
@@ -42,6 +42,8 @@ pub struct ClientPartition {
     pub position: Option<i64>,
     /// The offset after the last record processed.
     pub processed_to: i64,
+    /// The times at which records were processed.
+    pub progress: Progress,
     /// The producer's pending records and outages.
     pub blocked: Blocked,
 }
@@ -92,6 +94,7 @@ impl ClusterState {
             EventKind::RecordProcessed { offset, .. } => {
                 client.processed += count;
                 client_partition.processed_to = range.end(*offset);
+                client_partition.progress.advance(event.at);
             }
             _ => {}
         }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use sorted::{Map, Set};
 use trace::{BrokerList, DeadLetter, Event, EventId, EventKind, Name, QueueType, RemovalReason, broker_name};
 
-use crate::fold::Blocked;
+use crate::fold::{Blocked, Progress};
 
 /// The state of one queue.
 #[derive(Clone, Debug, Default)]
@@ -38,7 +38,11 @@ pub struct QueueState {
     pub enqueued: u64,
     /// The number of messages that have left the queue, by reason.
     pub removed: Map<RemovalReason, u64>,
-    /// The number of those that went to the dead-letter exchange.
+    /// The number of those that a consumer has acknowledged or rejected.
+    pub settled: u64,
+    /// The times at which consumers have done so.
+    pub progress: Progress,
+    /// The number of removed messages that went to the dead-letter exchange.
     pub dead_letters: u64,
     /// Messages for this queue that were confirmed to their publishers, or sent without confirms.
     pub confirmed: u64,
@@ -211,6 +215,10 @@ impl QueueState {
                 copy.held += u64::from(dead_letter == DeadLetter::AtLeastOnce);
                 self.dead_letters += u64::from(dead_letter != DeadLetter::No);
                 *self.removed.entry(reason).or_default() += 1;
+                if matches!(reason, RemovalReason::Acked | RemovalReason::Rejected) {
+                    self.settled += 1;
+                    self.progress.advance(event.at);
+                }
             }
             EventKind::DeadLetterReleased { .. } => copy.held = copy.held.saturating_sub(1),
             _ => unreachable!("not a change of a queue's messages"),

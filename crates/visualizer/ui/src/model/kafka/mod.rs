@@ -10,7 +10,7 @@ pub(super) mod transactions;
 use plan::System;
 use state::ClusterState;
 
-use super::{Indexing, Model};
+use super::{Awaited, Indexing, Model};
 
 pub(crate) const INDEXING: Indexing = Indexing {
     // Kafka is the default, so a trace needs no evidence for it.
@@ -21,7 +21,8 @@ pub(crate) const INDEXING: Indexing = Indexing {
     losses: losses::losses,
     // The model keeps Kafka's indexes for every trace, because direct calls between services are recorded as records.
     push: |_, _, _| {},
-    waits: |model, service| model.services.waits(service, model.last_state(), &model.transactions),
+    awaited_by_writers: Awaited::Acknowledgement,
+    awaited_by_readers: Awaited::Records,
 };
 
 impl Model {

@@ -206,15 +206,6 @@ impl Transactions {
         self.markers.contains_key(&partition)
     }
 
-    /// The first offset at or after `from` that holds neither a marker nor a record known to be aborted.
-    pub fn next_record(&self, partition: Partition, from: i64) -> i64 {
-        let skip_hidden = |offset: i64| match self.marker(partition, offset) {
-            Some(_) => Some(offset + 1),
-            None => self.aborted_range(partition, offset).map(|range| range.end),
-        };
-        std::iter::successors(Some(from), |offset| skip_hidden(*offset)).last().unwrap_or(from)
-    }
-
     /// Whether there is a marker at `offset`, and if so whether it commits.
     pub fn marker(&self, partition: Partition, offset: i64) -> Option<bool> {
         self.markers.get(&partition)?.get(&offset).map(|(committed, _)| *committed)

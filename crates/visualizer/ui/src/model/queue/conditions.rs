@@ -5,7 +5,7 @@ use state::{ClusterState, QueueState};
 use trace::{Name, QueueType, broker_name};
 
 use crate::model::faults::Faults;
-use crate::model::{Channel, ChannelState, Condition, Model};
+use crate::model::{Channel, ChannelState, Model};
 
 pub(in crate::model) fn channels(model: &Model, state: &ClusterState) -> Vec<ChannelState> {
     let is_shown = |name: Name, queue: &QueueState| {
@@ -13,12 +13,6 @@ pub(in crate::model) fn channels(model: &Model, state: &ClusterState) -> Vec<Cha
     };
     let queues = state.queueing.queues.iter().filter(|(name, queue)| is_shown(**name, queue));
     queues.map(|(name, queue)| channel(model.plan(), state, *name, queue)).collect()
-}
-
-/// Whether something keeps a queue from taking messages. A missing member alone does not.
-pub(super) fn is_unavailable(plan: Option<&Plan>, state: &ClusterState, name: Name) -> bool {
-    let Some(queue) = state.queueing.queues.get(&name) else { return false };
-    state.obstacle_of_queue(name).is_some() && channel(plan, state, name, queue).condition() != Condition::Degraded
 }
 
 /// The size of the largest group of `members` that one of them reaches, itself included.

@@ -1,11 +1,10 @@
-//! The indexes that only queue brokers need: depths, leaders, alarms, the waits of clients, and messages.
+//! The indexes that only queue brokers need: depths, leaders, alarms and messages.
 
 pub(super) mod conditions;
 mod entries;
 mod facts;
 mod messages;
 mod periods;
-mod waits;
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -21,7 +20,6 @@ pub use facts::queue_of;
 pub(super) use facts::{message_in, severity};
 pub(super) use messages::matches_word;
 pub use periods::{Period, Periods};
-use waits::Waits;
 
 use super::{Model, service_of};
 
@@ -70,20 +68,11 @@ pub struct Queues {
     published: BTreeMap<u64, usize>,
     /// The messages of each queue.
     pub(crate) entries: BTreeMap<Name, entries::Entries>,
-    pub(super) waits: Waits,
 }
 
 impl Queues {
-    /// Indexes the parts of an event that need the state before it. Returns whether the event is new, and not a change
-    /// that a new leader reports again.
-    pub(super) fn push_before(&mut self, event: &Event, before: &ClusterState) -> bool {
-        self.waits.push_before(event, before);
-        !before.queueing.is_repeated(&event.kind)
-    }
-
     /// Indexes a new event. `state` must already include it.
-    fn push(&mut self, index: usize, event: &Event, state: &ClusterState, plan: Option<&Plan>) {
-        self.waits.push(event, state, plan);
+    fn push(&mut self, index: usize, event: &Event, state: &ClusterState) {
         self.push_periods(index, event);
         if let Some((queue, _)) = queue_change(&event.kind) {
             self.entries.entry(queue).or_default().push(index, &event.kind);
@@ -175,7 +164,7 @@ impl Model {
         {
             self.tallies.push_latency(index, event.at.saturating_sub(self.at(sent)));
         }
-        self.queues.push(index, event, self.frames.state(), self.plan.as_ref());
+        self.queues.push(index, event, self.frames.state());
     }
 
     /// The queues over time.

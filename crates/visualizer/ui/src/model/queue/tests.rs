@@ -63,7 +63,7 @@ fn a_change_that_a_new_leader_repeats_counts_once() {
 }
 
 #[test]
-fn a_publisher_waits_until_its_confirm_and_an_idle_consumer_until_its_delivery() {
+fn a_publisher_waits_until_its_confirm() {
     let model = failover().model();
     let waits = |service: &str| -> Vec<(Awaited, u64, u64)> {
         model
@@ -73,7 +73,6 @@ fn a_publisher_waits_until_its_confirm_and_an_idle_consumer_until_its_delivery()
             .collect()
     };
     assert_eq!(waits("shop"), [(Awaited::Confirm, 8, 15)]);
-    assert_eq!(waits("mailer"), [(Awaited::Messages, 6, 14)]);
 }
 
 #[test]
