@@ -172,7 +172,7 @@ fn closeness(way: &Way<'_>, from: &Stop<'_>, to: &Stop<'_>) -> u8 {
 
 impl<'a> Link<'a> {
     fn new(way: &'a Way<'a>, from: &'a Stop<'a>, to: &'a Stop<'a>) -> Option<Link<'a>> {
-        let sent_by = (from.other_traffic() > 0 || way.has_histories()).then_some(way.source.as_str());
+        let sent_by = way.sent_by(from);
         let link = |(index, id): (usize, &'a Id)| {
             let input = from.readers[index].as_ref().filter(|reader| reader.has_path())?;
             let ends = [(from, input), (to, to.readers[index].as_ref()?)];
@@ -256,7 +256,7 @@ impl<'a> Link<'a> {
             (_, false) if identifies || !is_once || from.count() != Some(1) => "per = \"id\"\n",
             _ => "",
         };
-        let sent_by = self.sent_by.map(|source| format!("sent_by = [{}]\n", text(source)));
+        let sent_by = self.sent_by.map(sent_by_to_toml);
         let kind = self.kind.map(|kind| format!("where_output = {{ {} }}\n", kind.to_toml()));
         let order = self.order.map(|field| format!("order = {}\n", text(field)));
         let filter: String = [sent_by, kind, order].into_iter().flatten().collect();
@@ -271,4 +271,9 @@ pub fn by_to_toml(input: &str, output: &Reader) -> String {
     }
     let output = output.to_toml();
     if input == output { output } else { format!("{{ from = {input}, to = {output} }}") }
+}
+
+/// The line that limits a flow to the inputs of one source.
+pub fn sent_by_to_toml(source: &str) -> String {
+    format!("sent_by = [{}]\n", text(source))
 }

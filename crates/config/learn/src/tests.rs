@@ -154,6 +154,13 @@ fn a_total_is_compared_with_the_rows_of_its_database_or_else_with_the_inputs() {
 }
 
 #[test]
+fn a_total_counts_no_other_traffic() {
+    let orders = ("db.orders", "{'email': 'root@b.org'}\n{'email': 'aN@b.org'}");
+    let learned = learned(&[REQUEST, ("db.products", "{'stock': T}"), orders]);
+    assert_has(&learned, &["to = fact(products), sent_by = [buyers], aggregates = { stock = { count = -2"]);
+}
+
+#[test]
 fn a_table_that_ends_with_the_values_of_another_gets_a_flow_from_it() {
     let row = "{'id': 'd-1', 'uri': 'page-V', 'kind': 'feed'}";
     let learned = learned(&[REQUEST, ("db.sources", row), ("topic.orders", REQUEST.1), ("db.schedules", row)]);

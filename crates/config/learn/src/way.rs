@@ -252,6 +252,11 @@ impl<'a> Way<'a> {
         self.stops[0].count() != Some(1)
     }
 
+    /// The source that a flow from `stop` must name, if it would otherwise judge other traffic or an unfinished history.
+    pub fn sent_by(&self, stop: &Stop<'_>) -> Option<&str> {
+        (stop.other_traffic() > 0 || self.has_histories()).then_some(self.source.as_str())
+    }
+
     pub fn has_destination(&self) -> bool {
         !self.totals.is_empty() || self.stops[1..].iter().any(|stop| stop.exclusion.is_none())
     }

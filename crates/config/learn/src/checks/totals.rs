@@ -5,7 +5,7 @@ use plan::write::{key, text};
 use plan::{FlowEnd, Plan};
 
 use super::{Check, Checks, Rejected, Stage, Subject, query_name};
-use crate::links::by_to_toml;
+use crate::links::{by_to_toml, sent_by_to_toml};
 use crate::names::leaf;
 use crate::places;
 use crate::queries::Table;
@@ -54,6 +54,8 @@ impl<'a> Checks<'a> {
         if let Some((field, reader)) = shared_key {
             keys += &format!("by = {}\n", by_to_toml(&text(field), reader));
         }
+        // The formulas were derived from the way's own inputs.
+        keys.extend(way.sent_by(from).map(sent_by_to_toml));
         // A service that can recognise a repeated request must not count it again.
         let has_identity =
             all.iter().flatten().any(|(link, _)| link.has_identity() && !link.id.field.starts_with("response"));
