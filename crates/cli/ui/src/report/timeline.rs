@@ -75,7 +75,7 @@ fn bar(segment: &Segment, left: f64, right: f64, y: f64) -> Html {
 
 /// Fits a lane's name. The end stays, because it has the partition.
 fn shorten_name(name: &str) -> String {
-    const KEPT_END: usize = 11;
+    const KEPT_END: usize = "/999 old leader".len();
     const MAX_CHARS: usize = 24;
     if name.chars().count() <= MAX_CHARS {
         return name.to_owned();
@@ -105,6 +105,11 @@ fn ticks(end: u64) -> Vec<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_shortened_name_keeps_its_partition() {
+        assert_eq!(shorten_name("prod.payments.order-events.v1/12 old leader"), "prod.pay…1/12 old leader");
+    }
 
     #[test]
     fn ticks_are_round_and_few() {
