@@ -216,17 +216,30 @@ def test_clicks_lead_through_each_lesson_and_its_experiment_to_mail(page: Page, 
     wait_for(page, "it.scenario === 'mail' && it.playing")
 
 
+def drop(page: Page, files: dict[str, bytes]) -> None:
+    script = """(files) => {
+        const dataTransfer = new DataTransfer();
+        for (const [name, base64] of files) dataTransfer.items.add(new File([Uint8Array.from(atob(base64), (it) => it.charCodeAt(0))], name));
+        document.querySelector("canvas").dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true }));
+    }"""
+    page.evaluate(script, [[name, base64.b64encode(content).decode()] for name, content in files.items()])
+
+
 def test_a_dropped_trace_opens_and_a_damaged_one_says_what_to_do(page: Page, site: Path, tmp_path: Path) -> None:
     odradek(tmp_path, "run", "acks-one-loses", "--out", "run")
     trace = (tmp_path / "run/trace.jsonl.zst").read_bytes()
-    drop = """(base64) => {
-        const dataTransfer = new DataTransfer();
-        dataTransfer.items.add(new File([Uint8Array.from(atob(base64), (it) => it.charCodeAt(0))], "trace.jsonl.zst"));
-        document.querySelector("canvas").dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true }));
-    }"""
     open_page(page, site)
-    page.evaluate(drop, base64.b64encode(trace).decode())
+    drop(page, {"trace.jsonl.zst": trace})
     wait_for(page, "it.scenario === 'acks-one-loses' && it.violation === 0")
     for length, advice in [(len(trace) // 2, "events are shown. Get the file again"), (100, "end of file. Get the file again")]:
-        page.evaluate(drop, base64.b64encode(trace[:length]).decode())
+        drop(page, {"trace.jsonl.zst": trace[:length]})
         wait_for(page, f"it.message?.includes('{advice}')")
+
+
+def test_all_files_of_a_run_can_be_dropped_and_a_later_verdict_is_read(page: Page, site: Path, tmp_path: Path) -> None:
+    odradek(tmp_path, "run", "acks-one-loses", "--out", "run")
+    open_page(page, site)
+    drop(page, {file.name: file.read_bytes() for file in sorted((tmp_path / "run").iterdir())})
+    wait_for(page, "it.scenario === 'acks-one-loses' && !it.message")
+    drop(page, {"verdict.json": b'{"schema": 1, "ver'})
+    wait_for(page, "it.message?.includes('verdict.json')")
