@@ -95,7 +95,7 @@ fn formulas(table: &mut Table<'_>, report: &mut Report) -> matching::Formulas {
     };
     let of_single_outputs =
         [keys::VALUES.name(), keys::SAME_IN_REPEATS.name(), keys::ORDER.name(), keys::WITHIN.name()];
-    for key in of_single_outputs.into_iter().chain([keys::SENT_BY.name()]) {
+    for key in of_single_outputs {
         if table.has(key) {
             let message = format!("`{key}` needs an output for each input, and a flow with `aggregates` has none");
             report.error(table.key_span(key), Problem::with_help(message, "move it to a flow of its own"));
