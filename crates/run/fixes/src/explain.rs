@@ -187,11 +187,13 @@ fn try_settings(
     let is_stable = shown.faults.as_ref().is_some_and(|faults| faults.result == FaultsResult::Shown);
     let (true, Some(wait)) = (is_stable, subject.wait) else { return trial::Remedy::default() };
     let of_smallest = shown.smallest.as_ref().and_then(|smallest| experiments.report(smallest, []).ok()?.cloned());
-    let report = of_smallest.as_ref().unwrap_or(report);
-    let same_waits = report.outcome.story.all_waits().filter(|other| wait.overlap(other) > 0);
-    let Some(wait) = same_waits.max_by_key(|other| wait.overlap(other)) else { return trial::Remedy::default() };
-    let baseline =
-        Baseline { plan: shown.smallest.as_ref().unwrap_or(plan), report, wait, is_whole: shown.smallest.is_none() };
+    let reduced = shown.smallest.as_ref().zip(of_smallest.as_ref()).and_then(|(plan, report)| {
+        let reduced = same_wait(report, wait)?;
+        // A wait that is much longer without the other faults has a further obstacle, which the user's run has not.
+        (4 * reduced.seconds <= 5 * wait.seconds).then_some(Baseline { plan, report, wait: reduced, is_whole: false })
+    });
+    let whole = || Some(Baseline { plan, report, wait: same_wait(report, wait)?, is_whole: true });
+    let Some(baseline) = reduced.or_else(whole) else { return trial::Remedy::default() };
     match wait::find_fix(experiments, &baseline, source) {
         Ok(fix) => trial::Remedy { is_absent: fix.is_none() && !experiments.has_broken.get(), fix, cause: None },
         Err(_) => trial::Remedy::default(),
@@ -227,4 +229,10 @@ fn restrict(
             Some(Explanation::of_violation(plan, &record, &story, violation))
         }
     }
+}
+
+/// The wait of a run that overlaps most with `wait`.
+fn same_wait<'a>(report: &'a Report, wait: &Wait) -> Option<&'a Wait> {
+    let overlapping = report.outcome.story.all_waits().filter(|other| wait.overlap(other) > 0);
+    overlapping.max_by_key(|other| wait.overlap(other))
 }
