@@ -217,6 +217,8 @@ fn each_history_of_a_dump_must_end_as_without_faults() {
     odradek(&script, "run scenarios/s.toml --set phases.chaos=10s --set", &[kills]).assert_ends(0, &["PASS"]);
     odradek(&script, "run scenarios/s.toml --set phases.chaos=10s --set service.app.env.FORGETS='yes' --set", &[kills])
         .assert_ends(1, &["has `false` in `refund` instead of `true`"]);
+    let repeats = "fault=[{ at = '0s', kind = 'repeat-input', node = 'input', for = '8s' }]";
+    odradek(&script, "run scenarios/s.toml --set phases.chaos=10s --set", &[repeats]).assert_ends(0, &["PASS"]);
 }
 
 #[test]

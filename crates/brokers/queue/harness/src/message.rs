@@ -71,7 +71,9 @@ impl<'a> MessageSource<'a> {
     #[inline]
     pub fn routing_key(&self, number: u64) -> String {
         let number = self.state.contents.original_of(self.node, number);
-        let own = self.templates.and_then(|input| input.history_message(number)?.1.key.clone());
+        let own = self.templates.and_then(|input| {
+            input.history_message(self.state.contents.history_number(self.node, number))?.1.key.clone()
+        });
         own.unwrap_or_else(|| self.publisher.routing_key_for(self.renderer.key_number(number)))
     }
 

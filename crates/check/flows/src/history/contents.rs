@@ -64,6 +64,8 @@ pub struct PartitionContents {
 pub struct Contents {
     /// The [`record_hash`] of each record or request to which `repeat-input` has given the content of the one before it.
     pub copies: RefCell<BTreeSet<u64>>,
+    /// The numbers of those by node, in ascending order.
+    pub copy_numbers: RefCell<BTreeMap<Name, Vec<u64>>>,
     /// The inputs that `phases.odd_inputs` can change, in the order of time and without their steps.
     pub odd_inputs: RefCell<Vec<OddInput>>,
     /// The bytes that were sent for those that it has changed.
@@ -90,6 +92,7 @@ impl Contents {
     /// Notes that a node's record or request repeats the one before it.
     pub fn add_copy(&self, node: Name, number: u64) {
         self.copies.borrow_mut().insert(record_hash(node, number));
+        self.copy_numbers.borrow_mut().entry(node).or_default().push(number);
     }
 
     /// Whether the record or request with this [`record_hash`] repeats another.
@@ -103,6 +106,14 @@ impl Contents {
         number - u64::from(!self.copies.borrow().is_empty() && self.is_copy(record_hash(node, number)))
     }
 
+    /// The number of a record among the messages of its node's histories. Copies are not counted, so that they displace none.
+    #[inline]
+    pub fn history_number(&self, node: Name, number: u64) -> u64 {
+        let copies =
+            self.copy_numbers.borrow().get(&node).map_or(0, |copies| copies.partition_point(|it| *it <= number));
+        number - copies as u64
+    }
+
     /// Reports the final read of a partition, in place of any earlier report.
     pub fn set_partition(&self, partition: Partition, contents: PartitionContents) {
         self.partitions.borrow_mut().insert(partition, contents);
@@ -114,5 +125,19 @@ impl Contents {
         if plan.keeps_contents() {
             self.publishes.borrow_mut().entry(message).or_default().push(publish());
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_copy_displaces_no_message_of_a_history() {
+        let (contents, node) = (Contents::default(), Name::new("shop-0"));
+        contents.add_copy(node, 2);
+        contents.add_copy(node, 4);
+        assert_eq!([0, 1, 2, 3, 4, 5].map(|number| contents.history_number(node, number)), [0, 1, 1, 2, 2, 3]);
+        assert_eq!(contents.history_number(Name::new("shop-1"), 5), 5);
     }
 }

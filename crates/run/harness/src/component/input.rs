@@ -11,6 +11,7 @@ use crate::context::RunState;
 /// The records of one producer process. A record that is sent again has the same content, its time included.
 pub struct InputRecords {
     generator: Generator,
+    has_histories: bool,
     /// The number of the process's first record.
     first: Option<u64>,
     /// The creation time of each record from `first` on, in milliseconds since 1970.
@@ -22,7 +23,8 @@ impl InputRecords {
     pub fn new(plan: &Plan, producer: &Producer, instance: u32) -> Option<InputRecords> {
         let generator = Generator::new(plan, producer, instance);
         let generator = generator.unwrap_or_else(|error| panic!("producer {}: {error}", producer.name))?;
-        Some(InputRecords { generator, first: None, times: Vec::new() })
+        let has_histories = producer.input.as_ref().is_some_and(|input| !input.histories.is_empty());
+        Some(InputRecords { generator, has_histories, first: None, times: Vec::new() })
     }
 
     /// Fixes the time of record `n`, unless it has one. Records are created in the order of their numbers.
@@ -38,7 +40,8 @@ impl InputRecords {
     /// error that names `node`, and the record is empty.
     pub fn get(&mut self, n: u64, epoch_millis: i64, node: Name, state: &RunState) -> Record {
         let time = self.create(n, epoch_millis);
-        let mut record = self.generator.record(n, time).unwrap_or_else(|error| {
+        let number = if self.has_histories { state.contents.history_number(node, n) } else { n };
+        let mut record = self.generator.record(number, time).unwrap_or_else(|error| {
             let help = "correct the producer's content, or its `format` or `schema`";
             // An earlier reason stays.
             _ = state
