@@ -230,7 +230,10 @@ fn with_formula<'a>(way: &Way<'a>, total: Total<'a>, initial: &'a [Entry]) -> Op
     let groups = Groups::of(&total, from, initial)?;
     let mut fields = varied_fields(from);
     fields.retain(|field| total.key.as_ref().is_none_or(|(key, _)| key != field) && *field != "key");
-    fields.sort_by_key(|field| leaf(field) != total.name());
+    // A row keeps a field of its input in every state, but has a field such as `paid` only in the last.
+    let input_fields = varied_fields(&way.stops[0]);
+    let is_of_input = |field: &str| input_fields.iter().any(|own| leaf(own) == leaf(field));
+    fields.sort_by_key(|field| (leaf(field) != total.name(), !is_of_input(field)));
     let has_rows = matches!(total.place.kind, PlaceKind::Rows(..));
     // Only a queue, and the records with one key, have an order that a service can keep.
     let is_ordered = total.from == 0

@@ -190,7 +190,10 @@ fn try_settings(
     let reduced = shown.smallest.as_ref().zip(of_smallest.as_ref()).and_then(|(plan, report)| {
         let reduced = same_wait(report, wait)?;
         // A wait that is much longer without the other faults has a further obstacle, which the user's run has not.
-        (4 * reduced.seconds <= 5 * wait.seconds).then_some(Baseline { plan, report, wait: reduced, is_whole: false })
+        if 4 * reduced.seconds > 5 * wait.seconds {
+            return None;
+        }
+        Some(Baseline { plan, report, wait: reduced, is_whole: false })
     });
     let whole = || Some(Baseline { plan, report, wait: same_wait(report, wait)?, is_whole: true });
     let Some(baseline) = reduced.or_else(whole) else { return trial::Remedy::default() };

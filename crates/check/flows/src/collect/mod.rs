@@ -17,6 +17,7 @@ pub use self::batches::items_of;
 pub use self::ends::{end, ends, outputs};
 pub use self::inputs::{inputs, other_inputs};
 pub use self::odd::{OddInputs, odd_input_steps};
+pub use self::rows::make_mismatched_optional;
 pub use self::run::{FinishedRun, Side};
 pub use self::sent::{history_position, sent_messages};
 pub use self::sources::{SourceInput, decoded, source_inputs, without_response};

@@ -1,8 +1,9 @@
-//! Prepares the rows of a query as inputs: finds their origins, and recognises those of a server's `init`.
+//! Prepares the rows of a query as inputs: finds their origins, and recognises those that need no output.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
+use plan::matching::Aggregate;
 use plan::{Flow, FlowEnd};
 
 use super::ends::end;
@@ -57,6 +58,20 @@ pub fn make_initial_optional(inputs: &mut End, reader: &IdReader) {
     for row in inputs.items.iter_mut().filter(|row| !row.location.has_time()) {
         if let Some(count @ 1..) = counts.get_mut(&reader.ids(row).ok()) {
             *count -= 1;
+            row.progress = Progress::Optional;
+        }
+    }
+}
+
+/// Lets a sum or a count include or omit the rows in which an earlier flow has found other values. One service takes a cancelled
+/// order out of its total and another does not, and that flow has judged the row already. With `where`, the scenario decides.
+pub fn make_mismatched_optional(inputs: &mut End, flow: &Flow, mismatched_rows: &BTreeSet<Bytes>) {
+    let is_sum = flow.is_aggregate() && flow.aggregates().all(|(_, formula)| !matches!(formula, Aggregate::Last(_)));
+    if !is_sum || !flow.filters.is_empty() {
+        return;
+    }
+    for row in inputs.items.iter_mut().filter(|input| input.location.is_row()) {
+        if row.value.as_ref().is_some_and(|value| mismatched_rows.contains(value)) {
             row.progress = Progress::Optional;
         }
     }

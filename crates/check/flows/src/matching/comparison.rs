@@ -1,6 +1,6 @@
 //! Groups inputs and outputs by id. Several inputs may share an id, so each id's counts are compared.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use plan::matching::ValueCheck;
@@ -96,6 +96,12 @@ impl<'a> Comparison<'a> {
     pub fn output_count(&self) -> usize {
         let with_id: usize = self.groups.values().map(Group::output_count).sum();
         with_id + self.outputs_without_id.len()
+    }
+
+    /// The contents of the rows that fail a check of their values.
+    pub fn mismatched_rows(&self) -> BTreeSet<Bytes> {
+        let outputs = self.groups.values().flat_map(|group| &group.mismatches).map(|mismatch| mismatch.output);
+        outputs.filter(|output| output.location.is_row()).filter_map(|row| row.value.clone()).collect()
     }
 }
 

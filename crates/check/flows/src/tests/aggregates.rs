@@ -1,5 +1,7 @@
 //! Tests `aggregates`.
 
+use trace::{Event, EventKind, Phase};
+
 use super::values::{flow_with, message, row};
 use super::*;
 
@@ -84,4 +86,67 @@ fn a_last_value_must_be_that_of_the_latest_finished_input_or_of_a_later_one() {
 fn a_key_without_any_row_has_lost_all_its_inputs() {
     let result = with_outputs(SUM, Progress::Done(stamp(6)), &[]).result();
     assert_eq!(result.record.unwrap().lost, 3);
+}
+
+/// The anomalies of a sum over three rows with the amounts 10, 7 and 4. An earlier flow requires the status that the last one lacks.
+fn anomalies_with_cancelled_row(keys: &str, total: u32) -> Vec<String> {
+    let text = format!(
+        "schema = 1\nname = 'it'\nintent = 'A flow.'\ncluster = {{ system = 'rabbitmq', brokers = 1 }}
+        queue = [{{ name = 'orders' }}]
+        server = [{{ name = 'db', preset = 'postgres', queries = {{ rows = 'select 1', total = 'select 2' }} }}]
+        producer = [{{ name = 'shop', queue = 'orders', rate = '1/s' }}]
+        consumer = [{{ name = 'billing', queues = ['orders'], command = ['true'] }}]
+        expect.flows = [
+            {{ from = 'orders', to = 'fact(rows)', by = 'id', values = {{ status = 'paid' }} }},
+            {{ from = 'fact(rows)', to = 'fact(total)', {SUM}{keys} }},
+        ]"
+    );
+    let plan = Scenario::parse("it.toml", &text, &Default::default()).unwrap().resolve(1, None).unwrap();
+    let (mut history, Stamp { event: id, at }, db) = (History::default(), stamp(100), Name::new("db"));
+    let kind = EventKind::PhaseBegan { phase: Phase::Verify };
+    history.observe(&Event { id, at, node: Name::new("harness"), cause: EventId::ROOT, kind });
+    history.queries.extend([(Name::new("rows"), db), (Name::new("total"), db)]);
+    let rows = [
+        r#"{"id":"o-1","amount":10,"status":"paid"}"#,
+        r#"{"id":"o-2","amount":7,"status":"paid"}"#,
+        r#"{"id":"o-3","amount":4,"status":"cancelled"}"#,
+    ];
+    let fact = |what: &str, row: &str, second| {
+        let Stamp { event, at } = stamp(second);
+        Fact { what: Name::new(what), id: row.to_owned(), node: db, at, event }
+    };
+    let mut facts = Vec::from_iter(rows.iter().zip(101..).map(|(row, second)| fact("rows", row, second)));
+    facts.push(fact("total", &format!(r#"{{"v":{total}}}"#), 110));
+    let orders = || rows.iter().zip(1..).map(|(row, index)| with_value(done("a", 10 * index), row)).collect();
+    let run = FinishedRun {
+        plan: &plan,
+        history: &history,
+        contents: &Contents::default(),
+        facts: &facts,
+        messages: &|_, _, _| End { items: orders(), ..End::default() },
+        all_messages: Vec::new(),
+        backlog: None,
+        steps: &steps::Log::default(),
+        services_keep_running: false,
+    };
+    let results = check(&run, None);
+    assert_eq!((results[0].findings.len(), &results[1].vacuity), (1, &None));
+    results[1].findings.iter().map(|finding| plan::Signature(&finding.signature).kind().to_owned()).collect()
+}
+
+#[test]
+fn a_sum_may_include_or_omit_a_cancelled_row_but_no_other() {
+    assert!(anomalies_with_cancelled_row("", 21).is_empty());
+    assert!(anomalies_with_cancelled_row("", 17).is_empty());
+    assert_eq!(anomalies_with_cancelled_row("", 14), ["wrong"]);
+    assert_eq!(anomalies_with_cancelled_row("", 25), ["wrong"]);
+}
+
+#[test]
+fn where_decides_whether_a_sum_includes_a_cancelled_row() {
+    for (states, right, wrong) in [("'paid'", 17, 21), ("['paid', 'cancelled']", 21, 17)] {
+        let keys = format!(", where = {{ status = {states} }}");
+        assert!(anomalies_with_cancelled_row(&keys, right).is_empty());
+        assert_eq!(anomalies_with_cancelled_row(&keys, wrong), ["wrong"]);
+    }
 }

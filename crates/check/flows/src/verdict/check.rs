@@ -1,5 +1,7 @@
 //! Checks all flows of a run.
 
+use std::collections::BTreeSet;
+
 use judge::{Finding, OracleReport};
 use plan::{Flow, Reference};
 
@@ -45,9 +47,11 @@ pub fn check(run: &FinishedRun<'_>, runs: Option<ComparedRuns<'_>>) -> Vec<FlowR
 fn check_flows(run: &FinishedRun<'_>) -> Vec<FlowResult> {
     let odd_inputs = OddInputs::of(run);
     let mut detours = Detours::new();
+    let mut mismatched_rows = BTreeSet::new();
     let mut results = Vec::new();
     for flow in &run.plan.expect.flows {
         let mut inputs = collect::inputs(run, flow);
+        collect::make_mismatched_optional(&mut inputs, flow, &mismatched_rows);
         let circumstances = Circumstances::new(run, flow, &inputs, detours.clone());
         let mut outputs = collect::outputs(run, flow);
         if let Some(odd) = &odd_inputs {
@@ -55,6 +59,7 @@ fn check_flows(run: &FinishedRun<'_>) -> Vec<FlowResult> {
         }
         let mut result = judge(flow, &inputs, &outputs, &circumstances);
         detours.append(&mut result.detours);
+        mismatched_rows.append(&mut result.mismatched_rows);
         results.push(result);
     }
     results

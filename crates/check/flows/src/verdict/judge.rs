@@ -70,6 +70,7 @@ pub fn judge(flow: &Flow, inputs: &End, outputs: &[End], run: &Circumstances<'_>
         timeline: timeline.clone(),
         standstill: description.standstill.map(str::to_owned),
         detours,
+        mismatched_rows: comparison.mismatched_rows(),
         ..Default::default()
     };
 

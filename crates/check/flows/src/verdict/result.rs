@@ -1,5 +1,8 @@
 //! Defines the result of one flow.
 
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
 use judge::Finding;
 use outcome::FlowRecord;
 use outcome::causes::Cause;
@@ -30,6 +33,8 @@ pub struct FlowResult {
     pub standstill: Option<String>,
     pub(super) held_input: Option<HeldInput>,
     pub(super) detours: Detours,
+    /// The rows among the outputs that have other values than the flow requires.
+    pub(super) mismatched_rows: BTreeSet<Bytes>,
     pub(super) cases: Vec<CaseTraits>,
     pub(super) checks: u64,
     pub(super) violations: u64,

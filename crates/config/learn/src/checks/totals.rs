@@ -10,7 +10,6 @@ use crate::names::leaf;
 use crate::places;
 use crate::queries::Table;
 use crate::totals::{HASH_FIELD, Total};
-use crate::values::{Rule, Value};
 use crate::way::Way;
 
 impl<'a> Checks<'a> {
@@ -27,9 +26,8 @@ impl<'a> Checks<'a> {
         let from = &way.stops[*from];
         let place_label = places::label(plan, place);
         let label = format!("{place_label}.{}", totals[0].name());
-        let link_to_inputs =
-            all.iter().flatten().find(|(link, _)| link.ends[1].0.place == from.place && !link.is_secondary);
-        if rejected.contains_key(&label) || (from.has_rows() && link_to_inputs.is_none()) {
+        let is_checked = all.iter().flatten().any(|(link, _)| link.ends[1].0.place == from.place && !link.is_secondary);
+        if rejected.contains_key(&label) || (from.has_rows() && !is_checked) {
             return None;
         }
         let to = match Table::of(plan, place) {
@@ -62,12 +60,6 @@ impl<'a> Checks<'a> {
         if from.place.kind == PlaceKind::Facts && !has_identity {
             keys += "per = \"request\"\n";
         }
-        // An order that is cancelled moves no total.
-        if from.has_rows()
-            && let Some((field, state)) = link_to_inputs.and_then(|(_, values)| values.iter().find_map(final_state))
-        {
-            keys += &format!("where = {{ {} = {} }}\n", key(field), text(state));
-        }
         if let Some(name) = hash_field {
             keys += &format!("where_output = {{ {} = {} }}\n", key(HASH_FIELD), text(name));
         }
@@ -97,12 +89,4 @@ impl<'a> Checks<'a> {
 pub fn share_flow(one: &Total<'_>, other: &Total<'_>) -> bool {
     let key = |total: &Total<'_>| total.key.as_ref().map(|(field, reader)| (field.to_string(), reader.to_toml()));
     one.place == other.place && (one.from, one.hash_field, key(one)) == (other.from, other.hash_field, key(other))
-}
-
-/// A field with its only state.
-fn final_state<'a>(value: &Value<'a>) -> Option<(&'a str, &'a str)> {
-    match &value.rule {
-        Rule::State(states) if states.len() == 1 => Some((value.field, states[0])),
-        _ => None,
-    }
 }
