@@ -37,7 +37,7 @@ class Lint(Case):
 
     def test_scripts_pass_shellcheck(self):
         files = [".ci/run", ".ci/nightly", ".ci/explore", ".ci/slow-tests", "deploy/slurm-sweep", "deploy/slurm-array.sh"]
-        files += [".ci/python/lint"]
+        files += [".ci/optimised", ".ci/python/lint"]
         files += [f"tests/external/{it}" for it in ["base.sh", "confirm.sh", "require", "slurm/run", "deploy/run"]]
         self.assert_succeeds("shellcheck", "--external-sources", *files)
 
