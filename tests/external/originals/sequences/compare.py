@@ -33,9 +33,9 @@ class Known:
     """An entry of known.toml."""
 
     summary: str
-    example: str
     request: str
     field: str
+    example: str | None = None
     setup: str = ""
     ends_sequence: bool = False
 
@@ -113,7 +113,7 @@ def compare(system: str, original_path: str, built_in_path: str) -> bool:
             print(f"  {number:3} {step}\n        -> {json.dumps(step.response)}")
         print("\n".join(f"  DIFFERENT {it}" for it in result.new))
     counts = Counter(entry for result in results.values() for entry in result.known)
-    gone = [it for it in known if it.example not in results or it not in results[it.example].known]
+    gone = [it for it in known if it.example and (it.example not in results or it not in results[it.example].known)]
     for entry in known:
         print(f"known, in {counts[entry]} sequences: {entry.summary}")
     for entry in gone:
@@ -128,7 +128,7 @@ def compare(system: str, original_path: str, built_in_path: str) -> bool:
 def main() -> int:
     match sys.argv[1:]:
         case ["examples", system]:
-            print(*(it.example for it in read_known(system)))
+            print(*(it.example for it in read_known(system) if it.example))
             return 0
         case ["compare", system, original_path, built_in_path]:
             return 0 if compare(system, original_path, built_in_path) else 1
