@@ -59,7 +59,8 @@ def test_only_a_failed_test_leaves_its_trace(pytester: pytest.Pytester, temporar
     """)
     result = pytester.runpytest()
     result.assert_outcomes(failed=1, passed=1)
-    [trace] = (pytester.path / "runs/pytest").iterdir()
+    ignore, trace = sorted((pytester.path / "runs/pytest").iterdir())
+    assert (ignore.name, ignore.read_text()) == (".gitignore", "*\n")
     assert "test_fails" in trace.name and f"odradek view {shlex.quote(str(trace))}" in result.outlines
     assert not list(temporary.iterdir())
     shown = subprocess.run([find_program(), "show", trace], capture_output=True, text=True, check=True)

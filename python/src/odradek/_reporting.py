@@ -112,7 +112,7 @@ class Reporter:
         if is_temporary and self._traces is not None:
             kept = self._traces / _trace_name(test.nodeid, index)
             try:
-                kept.parent.mkdir(parents=True, exist_ok=True)
+                _create_ignored_folder(self._traces)
                 with trace.open("rb") as lines, kept.open("wb") as copy:
                     copy.writelines(line for line in lines if line.endswith(b"\n"))
                 trace = kept
@@ -123,6 +123,13 @@ class Reporter:
 
     def pytest_unconfigure(self) -> None:
         self._forget(list(self._started))
+
+
+def _create_ignored_folder(folder: Path) -> None:
+    """Creates a folder that git ignores. One that exists is left as it is, since it may hold files of the user."""
+    with suppress(FileExistsError):
+        folder.mkdir(parents=True)
+        (folder / ".gitignore").write_text("*\n")
 
 
 def _trace_name(test_id: str, index: int) -> str:
