@@ -35,17 +35,12 @@ const SCHEDULE_DEPENDENT: [&str; 11] = [
 
 /// Scenarios that depend on a race between single records or requests, or on the broker that gets an internal topic. They have snapshots,
 /// but under another schedule only the verdict must stay the same.
-const RACES: [&str; 11] = [
+const RACES: [&str; 6] = [
     "share-group-or-queue",
     "flaws/same-leader-skip-truncate",
     "flaws/verify-then-append-race",
     "flaws/stale-generation-commit",
     "flaws/eos-zombie-by-rebalance",
-    "flaws/isr-blind-write",
-    "flaws/unfenced-fetch",
-    "flaws/share-acknowledge-by-anyone",
-    "hazards/metadata-lost",
-    "hazards/retries-without-idempotence",
     "static-member-killed",
 ];
 
